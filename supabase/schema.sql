@@ -9124,6 +9124,124 @@ reset role;
 insert into devart_private.migrations (name, sha256) values ('1460_verdicts.sql', '6b2301a9b0006e4112faf856d5e63cbfb20f18d30deb082f2174436d716f19ff');
 commit;
 
+-- ---- sql/incremental/1470_trials.sql ----
+
+begin;
+-- A merge waits for its base and for a trial, and the database finishes the closing of a campaign.
+
+set local role devart_owner;
+
+alter table devart_private.coding_turns
+    drop constraint issue_turns_kind_check,
+    add constraint issue_turns_kind_check check (kind in (
+        'label', 'comment', 'review', 'checks', 'revision', 'outdated', 'prompt', 'screening',
+        'redo', 'update', 'trial'));
+
+alter table devart_private.proposals
+    drop constraint proposals_state_check,
+    add constraint proposals_state_check check (state in (
+        'inspecting', 'pending', 'publishing', 'published', 'returned', 'outdated', 'rejected',
+        'refused', 'withdrawn', 'previewed', 'checked')),
+    -- Whether its base takes only signed commits, and the bridge cannot sign.
+    add column lacks_signature boolean not null default false;
+
+alter table devart_private.pull_actions
+    drop constraint pull_actions_state_check,
+    -- A merge is waiting until it has its base and any trial. Only then does it get a message.
+    add constraint pull_actions_state_check check (state in (
+        'waiting', 'queued', 'sent', 'enqueued', 'done', 'refused', 'unknown')),
+    -- The id of a merge's repository, and the name of its base.
+    add column base_key text,
+    -- When it last took that base, and its share of the standing order's merges.
+    add column held_at timestamptz,
+    add column trial_id uuid,
+    -- The base's head when it was sent.
+    add column base_commit text,
+    -- Whether the base's checks have passed after it.
+    add column is_confirmed boolean not null default false;
+drop index devart_private.pull_actions_open_idx;
+create unique index pull_actions_open_idx on devart_private.pull_actions (issue_id, action)
+    where state in ('waiting', 'queued', 'sent');
+create index pull_actions_base_idx on devart_private.pull_actions (base_key, held_at)
+    where base_key is not null;
+create index pull_actions_order_idx on devart_private.pull_actions (order_id)
+    where order_id is not null;
+
+update devart_private.pull_readings set state = 'in_review' where state = 'unread';
+
+alter table devart_private.abandoned_issues
+    -- Who has closed its campaign, until maintenance has closed the conversation itself.
+    add column due_for text;
+
+alter table devart_private.assignments
+    -- Whether a user has retried it after it was skipped as already merged.
+    add column is_forced boolean not null default false;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1470_trials.sql', '852b11d144eebac0f5f0f74eeb114013479d9355088c6edd77000965e3d00b0f');
+commit;
+
+-- ---- sql/incremental/1480_git_bridge.sql ----
+
+begin;
+-- The login of devart-git, which reaches folders and any remote that git can push to.
+
+select devart_private.create_bridge('git');
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1480_git_bridge.sql', 'ed69bf975abe53490f900dc3e6fab6f46158cee94af2f60262daef391673db62');
+commit;
+
+-- ---- sql/incremental/1481_git_repositories.sql ----
+
+begin;
+-- Repositories on the host `git`, whose assignments end on a branch instead of a pull request.
+
+set local role devart_owner;
+
+create table devart_private.git_repositories (
+    -- Negative, so that it is never one of GitHub's.
+    id bigint primary key generated always as identity (start with -1 increment by -1),
+    name text not null,
+    -- A folder or a remote. Which ones the bridge may reach is in its own settings.
+    location text not null,
+    -- Equal for the ways to reach one repository.
+    location_key text not null constraint git_repositories_location_key_key unique,
+    -- Null until the bridge has found it, unless it was given.
+    base text,
+    push_options text[] not null,
+    -- The check that the bridge has yet to answer.
+    check_id uuid,
+    -- What its last check has found.
+    problem text,
+    created_at timestamptz not null default now()
+);
+create unique index git_repositories_name_idx on devart_private.git_repositories (lower(name));
+
+alter table devart_private.github_bridge
+    -- The host of its repositories, such as github.com.
+    add column host text;
+
+alter table devart_private.coding_conversations
+    add column host text not null default 'github'
+        constraint coding_conversations_host_check check (host in ('github', 'git')),
+    -- On the host `git`: the heads at the bridge's last look, and why it could not follow the branch.
+    add column seen_heads jsonb,
+    add column branch_problem text,
+    add column is_branch_gone boolean not null default false;
+alter table devart_private.coding_conversations
+    -- Whether it has a pull request, or on the host `git` a branch that stands for one.
+    add column is_published boolean not null generated always as (
+        pull_number is not null or host = 'git' and pull_state is not null) stored;
+create index coding_conversations_branches_idx
+    on devart_private.coding_conversations (pull_checked_at nulls first)
+    where host = 'git' and pull_state in ('open', 'closed');
+
+alter table devart_private.proposals
+    -- Why the bridge cannot publish it yet, if a user can change that.
+    add column obstacle text;
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1481_git_repositories.sql', '643519312866ba52cee90aff45972ac7a9d07985499e798b2b20d6506db60480');
+commit;
+
 -- ---- sql/incremental/1300_obsolete.drops.sql ----
 
 begin;
@@ -9641,6 +9759,54 @@ begin;
 drop function if exists devart_private.role_of_newcomer(text);
 reset role;
 insert into devart_private.migrations (name, sha256) values ('1439_pending_roles.drops.sql', 'f0065d40bd17fe1e4a1013f55c40a4fef70f67aeb64f83bfb8e3edac25392fc2');
+commit;
+
+-- ---- sql/incremental/1479_trials.drops.sql ----
+
+begin;
+-- The core's view of an assignment replaces these.
+
+drop function if exists devart_private.state_of_issue(text, devart.task_status, text, devart.tasks);
+drop function if exists devart_private.why_not_continued(devart.tasks);
+drop function if exists devart_private.wait_json(text, text, text, timestamptz);
+drop function if exists devart_private.wait_of_assignment(
+    devart.tasks, devart_private.coding_conversations, uuid, text);
+drop function if exists devart_private.why_no_further_turn(devart_private.coding_conversations);
+drop function if exists devart_private.why_left_alone(devart_private.coding_conversations);
+drop function if exists devart_private.why_action_is_refused(
+    devart_private.coding_conversations, text, text);
+drop function if exists devart_private.has_earlier_instructions(uuid);
+drop function if exists devart_private.pull_status(devart_private.coding_conversations);
+drop function if exists devart_private.step_of_assignment(devart.tasks);
+drop function if exists devart_private.row_of_campaign(devart.tasks);
+
+-- These have other parameters now.
+drop function if exists devart_private.start_update(uuid);
+drop function if exists devart_private.proposal_in_campaign(uuid);
+drop function if exists devart_private.store_proposal_diff(uuid, jsonb, text[]);
+drop function if exists devart_private.close_conversation(devart_private.coding_conversations);
+drop function if exists devart_private.try_pull_action(
+    devart_private.coding_conversations, text, text, boolean);
+drop function if exists devart_private.change_to_merge(devart_private.coding_conversations);
+drop function if exists devart_private.merge_step(
+    devart_private.coding_conversations, text, uuid, boolean);
+drop function if exists devart_private.queue_pull_action(
+    devart_private.coding_conversations, text, text, devart_private.merge_orders);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1479_trials.drops.sql', 'e06c846f59c3f2c1d8b90c852b37923c77a753044da8f339e02f12fd446a70f5');
+commit;
+
+-- ---- sql/incremental/1489_git_repositories.drops.sql ----
+
+begin;
+-- why_bridge_is_unavailable replaces it.
+
+drop function if exists devart_private.why_github_is_unavailable();
+
+-- It also takes the host now.
+drop function if exists devart_private.report_github_bridge(text, boolean, boolean, timestamptz);
+reset role;
+insert into devart_private.migrations (name, sha256) values ('1489_git_repositories.drops.sql', 'bbd17370453eb95e2c318c7c0db2159e4cd2e8ef5a9f084259b028a3e4811942');
 commit;
 
 -- ---- sql/idempotent/projects/current_project.sql ----
@@ -16220,7 +16386,8 @@ set max_parallel_workers_per_gather = 0 as $$
     from devart.task_dependencies d
     where d.task_id = p_task_id
       and (select p.status = 'CANCELLED'
-               or p.kind = 'assignment' and p.result ->> 'outcome' not in ('merged', 'not_needed')
+               or p.kind = 'assignment'
+                   and p.result ->> 'outcome' not in ('merged', 'already_merged', 'not_needed')
            from devart.tasks p where p.id = d.depends_on)
     limit 1
 $$;
@@ -16827,10 +16994,10 @@ declare
     v_task devart.tasks;
     v_cancelled uuid;
 begin
-    -- A run skips an assignment that was declined.
+    -- A run skips an assignment that was declined, or whose work was merged before.
     v_task := devart_private.task_in_state(retry_task.task_id, case when exists (
             select from devart.tasks t where t.id = retry_task.task_id and t.kind = 'assignment'
-              and t.result ->> 'outcome' = 'declined')
+              and t.result ->> 'outcome' in ('declined', 'already_merged'))
         then '{SKIPPED,CANCELLED}' else '{FAILED,CANCELLED}' end::devart.task_status[], 'retried');
     perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.refuse_without_run(retry_task.task_id);
@@ -62023,12 +62190,50 @@ set search_path = pg_catalog, pg_temp as $$
     where a.issue_id = p_issue_id and r.changes - 'max_open' <> '{}'
 $$;
 
--- The revision with which a conversation's work was made. Null before any work. A turn that has
--- failed or was cancelled counts only if there is no other.
-create or replace function devart_private.revision_of_work(p_issue_id uuid)
-returns int language sql stable
+-- The last redo that has left a published commit as it is. Its agent may have run no check, and
+-- proposal_id is then null.
+create or replace function devart_private.last_redo_of(
+    p_issue_id uuid, p_commit text, out proposal_id uuid, out revision int, out at timestamptz
+)
+language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
-    select coalesce(u.revision, 0)
+begin
+    select p.id, coalesce(u.revision, 0), u.created_at into proposal_id, revision, at
+    from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
+    left join devart_private.proposals p
+        on p.task_id = u.task_id and p.state in ('checked', 'published')
+    where u.issue_id = p_issue_id and u.kind = 'redo' and u.subject is not null and u.is_on_branch
+      and u.commit_id = p_commit and t.status = 'DONE' and case
+        when p.id is null then not devart_private.has_only_replied(t)
+        else p.files = '[]' and p.merge_commit is null end
+    order by u.created_at desc limit 1;
+end
+$$;
+
+-- The revision under which a published commit was last checked. A proposal that never reached the
+-- branch does not count.
+create or replace function devart_private.revision_of_commit(p_issue_id uuid, p_commit text)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((devart_private.last_redo_of(p_issue_id, p_commit)).revision, (
+        select max(coalesce(u.revision, 0))
+        from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
+        where u.issue_id = p_issue_id and p.commit_id = p_commit and p.parent <> p_commit));
+end
+$$;
+
+-- The revision of a conversation's work: that of its open turn, or else of its last commit. Without
+-- either, a turn that has failed or was cancelled counts only if there is no other.
+create or replace function devart_private.revision_of_work(p_issue_id uuid)
+returns int language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_last record;
+begin
+    select coalesce(u.revision, 0) as revision,
+        t.status <> all (devart_private.finished_statuses()) as is_open
+    into v_last
     from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
     where u.issue_id = p_issue_id and (u.subject is not null and u.commit_id is not null
         or t.status = 'FAILED' and (u.subject is not null or u.kind = 'screening'))
@@ -62036,27 +62241,27 @@ set search_path = pg_catalog, pg_temp as $$
             select p.state from devart_private.proposals p where p.task_id = t.id
             order by p.created_at desc limit 1) is distinct from 'returned',
         u.created_at desc
-    limit 1
+    limit 1;
+    return coalesce(case when not v_last.is_open then devart_private.revision_of_commit(
+        p_issue_id, devart_private.last_published_commit(p_issue_id)) end, v_last.revision);
+end
 $$;
 
--- A revision of the labels, the reviewers or the description is only for later pull requests.
-create or replace function devart_private.has_earlier_instructions(p_issue_id uuid)
-returns boolean language plpgsql stable
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_newest constant int := (
-        select max(r.version)
-        from devart_private.assignments a join devart.tasks t on t.id = a.task_id,
-            devart_private.revisions_of_run(t.workflow_run_id) r
-        where a.issue_id = p_issue_id
-          and r.changes - '{max_open,labels,reviewers,pr_body}'::text[] <> '{}');
+-- The instructions that differ from those of this revision, with their new values. Null if none do.
+-- The labels, the reviewers and the description are only for later pull requests.
+create or replace function devart_private.revised_since(p_issue_id uuid, p_revision int)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
 begin
-    if v_newest is null then
-        return false;
+    if (p_revision < devart_private.newest_revision(p_issue_id)) is not true then
+        return null;
     end if;
-    return coalesce(devart_private.revision_of_work(p_issue_id) < v_newest, false);
+    return (
+        select jsonb_object_agg(k, n -> k)
+        from devart_private.instructions_of(p_issue_id, p_revision) o,
+            devart_private.instructions_of(p_issue_id, null) n, jsonb_object_keys(o || n) k
+        where k not in ('labels', 'reviewers', 'pr_body', 'revised')
+          and o -> k is distinct from n -> k);
 end
 $$;
 
@@ -62076,13 +62281,199 @@ create or replace function devart_private.agent_of_turn(
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select case
-        when p_instructions ? 'dry_run' or p_turn.kind = 'screening'
+        when p_instructions ? 'dry_run' or p_turn.kind in ('screening', 'trial')
             or not p_instructions ? 'prompt'
                 and (p_turn.is_afresh or p_turn.kind in ('update', 'outdated')) then 'never'
         when p_turn.kind = 'update'
             or p_turn.runs_script and (p_turn.is_afresh or p_turn.kind = 'outdated')
                 then 'if_needed'
         else 'first' end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/git_repositories.sql ----
+
+begin;
+-- The repositories of the host `git`: folders, and remotes such as GitLab and Gitea. Which ones the
+-- bridge may reach is in its own settings, so adding one here gives no access.
+
+create or replace trigger git_repositories_audit
+    after insert or update of location, push_options or delete on devart_private.git_repositories
+    for each row execute function devart_private.audit();
+
+-- One name has one host. If GitHub later lists a name that was added here, this one keeps it.
+create or replace view devart_private.listed_repositories with (security_invoker = true) as
+    select h.id, h.name, 'github'::text as host, h.default_branch, h.topics, h.is_archived,
+        h.installation_id, h.is_fork, h.is_read_only
+    from devart_private.github_repositories h
+    where not exists (
+        select from devart_private.git_repositories g where lower(g.name) = lower(h.name))
+    union all
+    select g.id, g.name, 'git', g.base, '{}', false, null, false, false
+    from devart_private.git_repositories g where g.base is not null;
+
+-- What the bridge needs to reach a repository, or null if it was removed.
+create or replace function devart_private.git_source_of(p_id text)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select jsonb_build_object(
+        'id', g.id, 'name', g.name, 'location', g.location, 'push_options', g.push_options)
+    from devart_private.git_repositories g where g.id = p_id::bigint
+$$;
+
+-- The repositories of both hosts that the caller may know. status is ready, checking or refused.
+-- Only an admin of the installation gets the locations. Errors: 42501.
+create or replace function devart.list_repositories()
+returns table (
+    name text, host text, location text, base text, push_options text[], status text, problem text,
+    is_assignable boolean
+)
+language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_column
+declare
+    v_viewer constant uuid := devart_private.project_of_viewer();
+    v_project_id constant uuid := devart.current_project();
+begin
+    perform devart_private.require_supervisor('tasks');
+    return query
+    select l.name, l.host, case when v_viewer is null then l.location end, l.base, l.push_options,
+        l.status, l.problem, (r.project_id = v_project_id and r.assignable) is true
+    from (
+        select h.name, h.host, null as location, h.default_branch as base,
+            '{}'::text[] as push_options, 'ready' as status, null as problem
+        from devart_private.listed_repositories h where h.host = 'github'
+        union all
+        select g.name, 'git', g.location, g.base, g.push_options, case
+            when g.check_id is not null then 'checking'
+            when g.problem is not null then 'refused' else 'ready' end, g.problem
+        from devart_private.git_repositories g) l,
+        devart_private.rule_of_repository(l.name, 'work') r
+    where v_viewer is null or r.project_id = v_viewer
+    order by lower(l.name);
+end
+$$;
+
+-- Adds a folder or a remote, or with a known name changes it, and has the bridge check it. Returns
+-- its name. Errors: 22023, 23505 the name or the location is taken, 55000 no bridge, 42501.
+create or replace function devart.add_repository(
+    location text, name text default null, base text default null, push_options text[] default null
+)
+returns text language plpgsql security definer
+set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
+#variable_conflict use_variable
+declare
+    v_read jsonb;
+    v_same devart_private.git_repositories;
+    v_row devart_private.git_repositories;
+begin
+    perform devart_private.require_installation_admin();
+    v_read := devart_private.read_location(coalesce(location, ''));
+    select g.* into v_same from devart_private.git_repositories g
+    where g.location_key = v_read ->> 'key';
+    perform devart_private.check_base(base);
+    perform devart_private.check_proposed_json(
+        'push_options', to_jsonb(coalesce(push_options, '{}')),
+        '{"maxItems": 20, "items": {"type": "string", "pattern": "^[^\\r\\n]{1,500}$"}}');
+    if name is null and v_same.id is null and exists (
+        select from devart_private.git_repositories g where lower(g.name) = lower(v_read ->> 'name')
+    ) then
+        perform devart_private.refuse_argument('location', format('Another repository is already '
+            'called %s. Give this one another --name, or that name to replace its location.',
+            v_read ->> 'name'), '23505');
+    end if;
+    name := coalesce(name, v_same.name, v_read ->> 'name');
+    if devart_private.github_full_name(name) is null or name ~* '(^|/)[.]+(/|$)|[.]git$' then
+        perform devart_private.refuse_argument('name', 'must be owner/name, such as acme/shop');
+    elsif lower(v_same.name) <> lower(name) then
+        perform devart_private.refuse_argument(
+            'location', format('This repository is already called %s.', v_same.name), '23505');
+    elsif exists (
+        select from devart_private.listed_repositories h
+        where h.host = 'github' and lower(h.name) = lower(name)
+    ) then
+        perform devart_private.refuse_argument('name', format(
+            'GitHub has a repository called %s. Give this one another --name.', name), '23505');
+    end if;
+    insert into devart_private.git_repositories as g (
+        name, location, location_key, base, push_options, check_id)
+    values (name, location, v_read ->> 'key', base, coalesce(push_options, '{}'), gen_random_uuid())
+    on conflict (lower(g.name)) do update
+    set location = excluded.location, location_key = excluded.location_key,
+        base = coalesce(excluded.base, g.base), push_options = excluded.push_options,
+        check_id = excluded.check_id
+    returning g.* into v_row;
+    if devart_private.put_message('git.check', v_row.name, jsonb_build_object(
+        'id', v_row.check_id, 'source', devart_private.git_source_of(v_row.id::text),
+        'base', v_row.base, 'branch', concat(
+            (devart_private.rule_of_repository(name, 'work')).branch_prefix, 'devart/task'))
+    ) is null then
+        perform devart_private.refuse_argument('location',
+            'The git bridge has never run. Start devart-git, and add the repository again.',
+                '55000');
+    end if;
+    return v_row.name;
+end
+$$;
+
+-- Errors: P0002, 55000 it has open work, 42501.
+create or replace function devart.remove_repository(name text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_id bigint;
+begin
+    perform devart_private.require_installation_admin();
+    delete from devart_private.git_repositories g
+    where lower(g.name) = lower(remove_repository.name) returning g.id into v_id;
+    if not found then
+        perform devart_private.refuse_argument('name', format(
+            'No folder or remote was added as %s.', left(remove_repository.name, 200)), 'P0002');
+    elsif exists (
+        select from devart_private.coding_conversations i
+        where i.repository = v_id::text and not devart_private.has_assignment_ended(i.id)
+    ) then
+        perform devart_private.refuse_argument(
+            'name', 'The repository has open assignments. Close or cancel them first.', '55000');
+    end if;
+end
+$$;
+
+-- The name of the repository at a clone's folder or remote, or null. A remote on another host never
+-- stands for GitHub's repository of the same name. Errors: 22023, 42501.
+create or replace function devart.repository_at(location text)
+returns text language plpgsql stable security definer
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_key text;
+    v_host constant text := (select lower(b.host) from devart_private.github_bridge b);
+begin
+    perform devart_private.require_supervisor('tasks');
+    v_key := devart_private.read_location(coalesce(location, '')) ->> 'key';
+    return coalesce((
+        select g.name from devart_private.git_repositories g
+        where g.location_key = v_key
+          and devart_private.knows_repository(devart_private.project_of_viewer(), g.name)
+    ), (
+        select n from coalesce(devart_private.read_location(location) ->> 'name') n
+        where v_key ~ '^[^/]+/[^/]+/[^/]+$'
+            and regexp_replace(split_part(v_key, '/', 1), '^(ssh|www)[.]', '')
+            -- A bridge on this machine's own address reaches a mock of github.com.
+            in (v_host, case when coalesce(v_host, '127.0.0.1') = '127.0.0.1' then 'github.com' end)
+          and not exists (
+              select from devart_private.git_repositories g where lower(g.name) = lower(n))));
+end
+$$;
+
+-- For the bridge: the result of a check. That of a replaced check is ignored.
+create or replace function devart_private.report_git_repository(id uuid, base text, problem text)
+returns void language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.git_repositories g
+    set check_id = null, base = coalesce(report_git_repository.base, g.base),
+        problem = left(report_git_repository.problem, 2000)
+    where g.check_id = report_git_repository.id
 $$;
 reset role;
 commit;
@@ -62307,7 +62698,8 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(p_issue.number::text, p_issue.branch)
 $$;
 
--- Queues a message about a conversation. Returns whether a bridge will get it.
+-- Queues a message about a conversation for the bridge of its host. Returns whether that will get
+-- it. A branch takes no comments.
 create or replace function devart_private.message_about_issue(
     p_topic text, p_issue devart_private.coding_conversations, p_message jsonb
 )
@@ -62316,6 +62708,14 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_to devart_private.pull_requests;
 begin
+    if p_issue.host = 'git' then
+        return p_topic = 'github.comment' or (
+            select devart_private.put_message(replace(p_topic, 'github.', 'git.'),
+                p_issue.name || '#' || p_issue.branch, p_message || jsonb_build_object(
+                    'source', s, 'branch', p_issue.branch, 'is_published', p_issue.is_published))
+            from devart_private.git_source_of(p_issue.repository) s where s is not null
+        ) is not null;
+    end if;
     v_to.name := p_issue.name;
     v_to.installation_id := devart_private.installation_of_issue(p_issue);
     return devart_private.message_github(
@@ -62326,10 +62726,20 @@ begin
 end
 $$;
 
-create or replace function devart_private.why_github_is_unavailable()
+create or replace function devart_private.why_bridge_is_unavailable(p_host text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select 'The GitHub bridge is not enabled, or the App''s installation is not active.'
+    select case p_host when 'git'
+        then 'The git bridge is not enabled, or the repository was removed.'
+        else 'The GitHub bridge is not enabled, or the App''s installation is not active.' end
+$$;
+
+-- How a sentence begins that is about a conversation's pull request, or the branch in its place.
+create or replace function devart_private.name_of_pull(p_issue devart_private.coding_conversations)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case p_issue.host when 'git' then 'The branch ' || p_issue.branch
+        else concat('Pull request', ' #' || p_issue.pull_number) end
 $$;
 
 -- The conversation that a new message on the issue continues, or null.
@@ -62491,7 +62901,7 @@ begin
                 where u.issue_id = v_issue.id and u.kind in ('label', 'comment')
                   and u.is_on_issue = v_is_on_issue)))
         then 'waiting for the bridge to check it with GitHub'
-        else devart_private.why_github_is_unavailable() end);
+        else devart_private.why_bridge_is_unavailable('github') end);
 end
 $$;
 
@@ -62667,7 +63077,7 @@ declare
 begin
     -- A message about a change can quote its code (turn_privacy.sql).
     if devart_private.withholds_code(v_issue.project_id)
-       and (v_turn.is_on_issue is not true or v_issue.pull_number is not null) then
+       and (v_turn.is_on_issue is not true or v_issue.is_published) then
         v_turn.withheld_message := (p_turn ->> 'message')::devart.task_description;
         p_turn := p_turn || jsonb_build_object('message', devart_private.withheld_mark());
     end if;
@@ -62901,7 +63311,7 @@ begin
         select from devart_private.coding_turns u
         join devart_private.coding_turns l on l.issue_id = u.issue_id
             and l.created_at > u.created_at
-        where u.task_id = new.id and l.commit_id is not null
+        where u.task_id = new.id and l.commit_id is not null and l.kind <> 'trial'
           and ((devart_private.last_proposal(l.task_id)).id is not null
               or l.task_id in (select o.task_id from devart_private.open_turns(u.issue_id) o))
     ) then
@@ -63163,7 +63573,8 @@ declare
             'conflict', devart_private.why_not_merged(p_task.id),
             'unfetched_attachments', u.unfetched_attachments,
             'has_issue', v_issue.number is not null, 'pull_number', v_issue.pull_number))
-        from devart_private.coding_turns u where u.task_id = p_task.id and u.kind <> 'screening');
+        from devart_private.coding_turns u
+        where u.task_id = p_task.id and u.kind not in ('screening', 'trial'));
 begin
     update devart_private.coding_turns u set is_declined = v_is_declined
     where u.task_id = p_task.id and (u.is_declined is true) <> v_is_declined;
@@ -63303,7 +63714,7 @@ create or replace function devart_private.has_no_earlier_work(p_turn devart_priv
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_turn.kind = 'screening' or p_turn.subject is not null and p_turn.continues is null
-        and i.pull_number is null and not exists (
+        and not i.is_published and not exists (
             select from devart_private.coding_turns u
             join devart_private.proposals p on p.task_id = u.task_id where u.issue_id = i.id)
     from devart_private.coding_conversations i where i.id = p_turn.issue_id
@@ -63322,7 +63733,7 @@ $$;
 create or replace function devart_private.may_be_unneeded(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select p_turn.subject is not null and p_turn.is_on_branch is not true and i.pull_number is null
+    select p_turn.subject is not null and p_turn.is_on_branch is not true and not i.is_published
         and devart_private.instructions_of_turn(p_turn) ? 'goal' and not exists (
             select from devart_private.coding_turns u
             join devart_private.proposals p on p.task_id = u.task_id
@@ -63347,7 +63758,7 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'command', g -> 'goal', 'variables', coalesce(g -> 'variables', '{}'),
-        'is_required', i.pull_number is null or p_turn.kind = 'redo', 'checks_base', c.checks_base,
+        'is_required', not i.is_published or p_turn.kind = 'redo', 'checks_base', c.checks_base,
         'recheck_commit', case when not c.checks_base and devart_private.may_be_unneeded(p_turn)
             and not exists (
                 select from devart_private.coding_turns u
@@ -63362,8 +63773,8 @@ set search_path = pg_catalog, pg_temp as $$
       and (p_turn.kind <> 'screening' or g ->> 'screening' = 'goal' or not g ? 'only_if')
 $$;
 
--- Declines a turn with a goal, a condition or a script, unless its agent has announced under this
--- lease that it runs them. An SDK would ignore them. Returns the reason, or null if it may go on.
+-- Declines a trial, or a turn with a goal, a condition or a script, unless its agent has announced
+-- under this lease that it runs them. An SDK would ignore them. Returns the reason, or null.
 create or replace function devart_private.decline_unless_goal_runs(
     p_task_id uuid, p_lease_token uuid
 )
@@ -63374,9 +63785,10 @@ declare
 begin
     select format('The assignment has %s, which only `devart agent run` can run, and only in its '
             'sandbox. Start a runner without --no-sandbox.',
-        case when g ? 'script' then 'a script' when g ? 'goal' then 'a goal' else 'a condition' end)
+        case when u.kind = 'trial' then 'a trial' when g ? 'script' then 'a script'
+            when g ? 'goal' then 'a goal' else 'a condition' end)
     into v_reason from devart_private.coding_turns u, devart_private.instructions_of_turn(u) g
-    where u.task_id = p_task_id and g ?| '{goal,only_if,script}'
+    where u.task_id = p_task_id and (g ?| '{goal,only_if,script}' or u.kind = 'trial')
       and u.goal_lease_digest is distinct from sha256(uuid_send(p_lease_token));
     perform devart.decline_task(p_task_id, p_lease_token, v_reason, true)
     where v_reason is not null;
@@ -63525,11 +63937,18 @@ declare
         where u.issue_id = v_turn.issue_id and u.subject is not null and u.commit_id is not null
           and u.created_at < v_turn.created_at and (t.status = 'DONE' or t.id = v_turn.continues)
         order by u.created_at desc limit 1);
+    v_committed constant int :=
+        devart_private.revision_of_commit(v_turn.issue_id, v_turn.commit_id);
     v_instructions jsonb;
 begin
     v_turn.revision := case when v_turn.is_afresh or v_earlier.task_id is null
-        then devart_private.newest_revision(v_turn.issue_id)
-            else coalesce(v_earlier.revision, 0) end;
+            then devart_private.newest_revision(v_turn.issue_id)
+        -- These do not carry out a redo that has ended with a question, and no agent's work on the
+        -- branch stands for a script that has not run there.
+        else coalesce(case when v_turn.continues is null and (
+                v_turn.kind in ('update', 'checks', 'trial') or v_turn.kind <> 'redo'
+                and devart_private.revised_since(v_turn.issue_id, v_committed) ? 'script')
+            then v_committed end, v_earlier.revision, 0) end;
     v_instructions := devart_private.instructions_of_turn(v_turn);
     v_turn.runs_script := v_instructions ? 'script' and v_turn.kind <> 'screening' and (
         v_turn.kind = 'redo'
@@ -63561,7 +63980,7 @@ declare
         and ('scripts' = any (p_features) or not v_instructions ?| '{only_if,script}') is true;
     v_old constant devart_private.coding_turns := p_turn;
 begin
-    if v_is_able and v_instructions ?| '{goal,only_if,script}' then
+    if v_is_able and (v_instructions ?| '{goal,only_if,script}' or p_turn.kind = 'trial') then
         p_turn.goal_lease_digest := sha256(uuid_send(p_lease_token));
     end if;
     if 'no_agent' = any (p_features) or not v_is_able and v_instructions ? 'script' then
@@ -63575,11 +63994,26 @@ begin
 end
 $$;
 
+-- A fork or a replay of a turn has no subject. Neither has a trial, whose proposal is only judged.
+create or replace function devart_private.may_propose(p_turn devart_private.coding_turns)
+returns boolean language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select (p_turn.subject is not null or p_turn.kind = 'trial') is true
+$$;
+
+-- Whether a turn checks the pull request's head even if it changes nothing.
+create or replace function devart_private.checks_head_again(p_turn devart_private.coding_turns)
+returns boolean language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select (p_turn.kind = 'redo' and p_turn.is_on_branch and i.pull_state = 'open') is true
+    from devart_private.coding_conversations i where i.id = p_turn.issue_id
+$$;
+
 -- A change that needs no approval must not count on commands that nobody has seen.
 create or replace function devart_private.may_infer_commands(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select i.number is null and p_turn.subject is not null and p_turn.commit_id is not null
+    select i.number is null and devart_private.may_propose(p_turn) and p_turn.commit_id is not null
         and p_turn.environment is null and p_turn.not_covered is null
         and (devart_private.rule_of_issue(i)).needs_approval is true
     from devart_private.coding_conversations i where i.id = p_turn.issue_id
@@ -63626,6 +64060,7 @@ set search_path = pg_catalog, pg_temp as $$
         'variables', coalesce(g -> 'variables', '{}'),
         'agent', coalesce(devart_private.agent_of_turn(p_turn, g), 'first'),
         'replaces_change', p_turn.runs_script is true and p_turn.is_on_branch is true,
+        'checks_head', devart_private.checks_head_again(p_turn),
         'title', case when p_turn.kind = 'redo' then g -> 'pr_title' end,
         'may_infer', devart_private.may_infer_commands(p_turn),
         'is_inferred', p_turn.not_covered is not null,
@@ -63792,7 +64227,7 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id,
         devart_private.last_proposal(u.task_id) p
     where u.issue_id = p_turn.issue_id and u.created_at < p_turn.created_at
-      and u.subject is not null and (p.state <> 'withdrawn'
+      and p_turn.kind <> 'trial' and u.subject is not null and (p.state <> 'withdrawn'
           or t.status = 'DONE'
               and (not devart_private.has_only_replied(t) or p_turn.kind = 'checks')
           or devart_private.was_cut_short(t) and devart_private.patch_of_turn(t.id) is not null)
@@ -63834,7 +64269,8 @@ begin
     select u.* into v_turn from devart_private.coding_turns u where u.task_id = task_id;
     v_checkout := (devart_private.repository_of_task(v_task) - 'installation_id')
         || devart_private.proposal_limits() || jsonb_build_object(
-            'is_turn', v_turn.task_id is not null, 'can_propose', v_turn.subject is not null);
+            'is_turn', v_turn.task_id is not null,
+            'can_propose', devart_private.may_propose(v_turn));
     if v_turn.task_id is null then
         return v_checkout
             || jsonb_build_object('commit', (devart_private.link_of_task(task_id)).head_sha);
@@ -63846,7 +64282,7 @@ begin
     -- The caller repeats its request until the bridge has responded, so that case is kept cheap.
     if v_awaits_bridge and exists (
         select from devart_private.outbox o
-        where o.topic = 'github.checkout'
+        where o.topic in ('github.checkout', 'git.checkout')
           and o.key = v_issue.name || '#' || devart_private.place_of_issue(v_issue)
           and o.buried_at is null and o.payload ->> 'id' = task_id::text
     ) then
@@ -63868,7 +64304,8 @@ begin
                 'inherited_merge',
                 devart_private.merge_in_patch(devart_private.turn_to_continue(v_turn)))
         ) then
-            perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
+            perform devart_private.fail_turn(
+                task_id, devart_private.why_bridge_is_unavailable(v_issue.host));
         end if;
         return v_checkout;
     end if;
@@ -63958,10 +64395,18 @@ begin
     where u.task_id = task_id and t.id = task_id and commit_id is not null and problem is null;
     if is_closed then
         perform devart_private.cancel_turns(
-            array[task_id], 'The issue or its pull request is closed.');
+            array[task_id], case (devart_private.issue_of_task(task_id)).host
+                when 'git' then problem else 'The issue or its pull request is closed.' end);
     elsif commit_id is null or problem is not null then
         perform devart_private.fail_turn(
             task_id, concat('The checkout failed: ', problem), cause, line);
+    elsif v_turn.kind = 'trial' and v_turn.checked_commit = commit_id and merge_problem is not null
+    then
+        perform devart_private.fail_turn(
+            task_id, format('The base cannot be merged, because %s.', merge_problem), null, null);
+    elsif v_turn.kind = 'trial' and (v_turn.checked_commit <> commit_id or merge_commit is null)
+    then
+        perform devart_private.cancel_turns(array[task_id], 'The branch or the base has changed.');
     elsif v_turn.checked_commit <> commit_id then
         perform devart_private.cancel_turns(
             array[task_id], 'The commit whose checks failed is no longer the head.');
@@ -63999,7 +64444,8 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.lease_key k where p_task.status = 'IN_PROGRESS'
 $$;
 
--- The ticket of a submodule ends with its number, which git_source checks again. Errors: 42501.
+-- The ticket of a submodule ends with its number, which git_source checks again. One for the git
+-- bridge begins with `git:`, which the API removes. Errors: 42501.
 create or replace function devart.git_ticket(task_id uuid, submodule int default null)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -64021,7 +64467,8 @@ begin
                 coalesce(v_problem, 'The checkout does not list it.') using errcode = '42501';
         end if;
     end if;
-    return devart_private.ticket_of_task(v_task) || coalesce('/' || submodule, '');
+    return concat(case (devart_private.issue_of_task(task_id)).host when 'git' then 'git:' end,
+        devart_private.ticket_of_task(v_task), '/' || submodule);
 end
 $$;
 
@@ -64029,7 +64476,15 @@ $$;
 create or replace function devart_private.git_source(ticket text)
 returns jsonb language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
-    select case when strpos(ticket, '/') = 0 then devart_private.repository_of_task(t) else (
+    select case when strpos(ticket, '/') = 0 then coalesce((
+        select jsonb_build_object(
+            'source', devart_private.git_source_of(i.repository),
+            'branches', array[i.base, i.branch],
+            'commits', array_remove(array[u.commit_id, u.base_commit, u.base_head], null))
+        from devart_private.coding_turns u
+        join devart_private.coding_conversations i on i.id = u.issue_id
+        where u.task_id = t.id and i.host = 'git'
+    ), devart_private.repository_of_task(t)) else (
         select s.source from devart_private.submodules_of_turn(t.id) s
         where s.number::text = split_part(ticket, '/', 2)) end
     from devart.tasks t
@@ -64135,6 +64590,29 @@ begin
     update devart.tasks t set status = 'DONE', finished_at = now() where t.id = v_task_id;
 end
 $$;
+
+-- Ends a trial, or a redo that gave the same tree. Neither has anything to publish. The pull
+-- request's text has the first verdict, so a redo's other one gets a comment.
+create or replace function devart_private.end_as_checked(p_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_task_id constant uuid := (select p.task_id from devart_private.proposals p where p.id = p_id);
+begin
+    perform devart_private.close_proposal(p_id, 'checked', null, false);
+    update devart.tasks t set status = 'DONE', finished_at = now() where t.id = v_task_id;
+    perform devart_private.message_about_issue('github.comment', i, jsonb_build_object(
+        'kind', 'devart/verdict', 'body', format(
+            'The instructions were revised, and the verdict on commit %s is now "%s".',
+            p.parent, replace(p.judgment ->> 'verdict', '_', ' '))))
+    from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i
+    where p.id = p_id and p.merge_commit is null and exists (
+        select from devart_private.coding_turns u
+        join devart_private.proposals o on o.task_id = u.task_id
+        where u.issue_id = i.id and o.tree = p.tree and o.state in ('published', 'checked')
+          and o.judgment -> 'verdict' <> p.judgment -> 'verdict');
+end
+$$;
 reset role;
 commit;
 
@@ -64157,35 +64635,6 @@ set max_parallel_workers_per_gather = 0 as $$
     select coalesce(sum(c.amount_usd), 0) from devart.charges c
     where c.task_id = any (array(select w.id from work w))
       and c.kind in ('settle', 'overage', 'adjustment')
-$$;
-
--- p_status is that of the current turn. p_assignment has a null id for an issue.
-create or replace function devart_private.state_of_issue(
-    p_pull_state text, p_status devart.task_status, p_proposal_state text,
-    p_assignment devart.tasks
-)
-returns text language sql immutable
-set search_path = pg_catalog, pg_temp as $$
-    select case
-        when p_assignment.result ->> 'outcome' = 'replied' then 'no_change'
-        when p_assignment.result ->> 'outcome' in ('not_needed', 'needed', 'already_open')
-            or p_assignment.result ->> 'outcome' = 'declined'
-                and p_pull_state is null and p_proposal_state is distinct from 'rejected'
-            then p_assignment.result ->> 'outcome'
-        when p_assignment.status = 'AWAITING_APPROVAL' then 'needs_approval'
-        when p_assignment.status in ('BLOCKED', 'SCHEDULED')
-            or p_assignment.status = 'WAITING' and p_status is null then 'queued'
-        when p_pull_state in ('merged', 'closed') then p_pull_state
-        when p_status = 'AWAITING_APPROVAL' then 'needs_approval'
-        when p_status in ('IN_PROGRESS', 'WAITING') then 'working'
-        when p_status <> all (devart_private.finished_statuses()) then 'queued'
-        when p_assignment.status = 'CANCELLED' and p_assignment.result ->> 'outcome' is null
-            then 'cancelled'
-        when 'FAILED' in (p_status, p_assignment.status) then 'failed'
-        when p_pull_state = 'open' then 'in_review'
-        when p_status = 'DONE' then 'no_change'
-        when p_proposal_state = 'rejected' then 'rejected'
-        else 'cancelled' end
 $$;
 
 -- The oldest unfinished turn, or else the last.
@@ -64235,8 +64684,10 @@ declare
 begin
     perform devart_private.check_max_rows(max_rows);
     return query
-    select i.id, i.name, i.number, i.title, i.url, devart_private.state_of_issue(
-            i.pull_state, c.status, (devart_private.last_proposal(c.id)).state, a),
+    select i.id, i.name, i.number, i.title, i.url, devart_private.judge_conversation(
+            jsonb_build_object(
+                'status', a.status, 'outcome', a.result -> 'outcome', 'pull', i.pull_state,
+                'turn', c.status, 'proposal', (devart_private.last_proposal(c.id)).state)),
         i.pull_number, i.pull_url, coalesce(c.id, a.id), coalesce(c.turns, 0),
         devart_private.cost_of_issue(i.id), least(c.first_at, a.created_at),
         -- A retry can move an assignment to a new conversation.
@@ -64263,7 +64714,8 @@ set search_path = pg_catalog, pg_temp as $$
     select s.name, s.issues, s.pull_requests, s.merged, s.merged::float8 / s.issues, s.usd,
         round(s.usd / nullif(s.merged, 0), 6)
     from (
-        select i.name, count(*) as issues, count(i.pull_number) as pull_requests,
+        select i.name, count(*) as issues,
+            count(*) filter (where i.is_published) as pull_requests,
             count(*) filter (where i.pull_state = 'merged') as merged,
             sum(devart_private.cost_of_issue(i.id)) as usd
         from devart_private.coding_conversations i
@@ -64413,7 +64865,7 @@ begin
                 when i.base is null then 'default_branch' else 'base_branch' end,
             -- The bridge stores the diff only after it has derived the same tree from the files.
             'is_tree_confirmed', p.diff is not null,
-            'changes_only_title', p.files = '[]' and p.merge_commit is null,
+            'changes_only_title', p.files = '[]' and p.merge_commit is null and u.kind <> 'redo',
             'has_earlier_commits', b.has_earlier_commits,
             'files', array(
                 select jsonb_build_object('path', c.path, 'is_new', c.is_new,
@@ -64448,6 +64900,24 @@ begin
     return (
         select coalesce(p.judgment, devart_private.judge_proposal(p.id))
         from devart_private.proposals p where p.id = p_id);
+end
+$$;
+
+-- The core's Check of a proposal. Without a proposal, nothing has run.
+create or replace function devart_private.check_of_proposal(p_id uuid)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return coalesce((
+        select jsonb_build_object(
+            'verdict', v -> 'verdict', 'reason', v -> 'reason', 'is_flaky', v -> 'is_flaky',
+            'missing_tests', v #> '{tests,missing}', 'goal', v #> '{goal,status}',
+            'failed_old_tests', jsonb_path_query_array(
+                coalesce(p.verification, '{}'), '$.old_test_commands.tests.failed'))
+        from devart_private.proposals p,
+            coalesce(p.judgment, devart_private.judge_proposal(p.id)) v
+        where p.id = p_id
+    ), '{"verdict": "not_run", "is_flaky": false, "failed_old_tests": []}');
 end
 $$;
 
@@ -64619,9 +65089,9 @@ begin
     -- A default title describes the old files, so it is made again.
     select coalesce(
         p_new.title, nullif(v_old.title, devart_private.title_of_files(v_old.files)), case
-        when i.pull_number is null and i.number is null
+        when not i.is_published and i.number is null
             then devart_private.title_of_files(p_new.files)
-        when i.pull_number is null then left(i.title, 200)
+        when not i.is_published then left(i.title, 200)
         when u.kind = 'update' then 'Merge the base branch'
         when u.kind = 'redo' then 'Follow the revised instructions'
         when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
@@ -64659,7 +65129,7 @@ declare
         select devart_private.instructions_of_turn(u)
         from devart_private.coding_turns u
         join devart_private.coding_conversations i on i.id = u.issue_id
-        where u.task_id = p_new.task_id and (i.pull_number is null or u.kind = 'redo'));
+        where u.task_id = p_new.task_id and (not i.is_published or u.kind = 'redo'));
 begin
     p_new.triage := nullif(jsonb_strip_nulls(jsonb_build_object(
         'labels', v_given -> 'labels', 'reviewers', v_given -> 'reviewers')), '{}');
@@ -64807,8 +65277,9 @@ begin
     if not devart_private.message_about_issue(
         p_topic, devart_private.issue_of_task(p_task_id), jsonb_build_object('id', p_id)
     ) then
-        perform devart_private.end_proposal(
-            p_id, 'refused', devart_private.why_github_is_unavailable());
+        perform devart_private.end_proposal(p_id, 'refused',
+            devart_private.why_bridge_is_unavailable(
+                (devart_private.issue_of_task(p_task_id)).host));
     end if;
 end
 $$;
@@ -64908,7 +65379,7 @@ declare
     v_turn constant devart_private.coding_turns :=
         (select u from devart_private.coding_turns u where u.task_id = p_new.task_id);
 begin
-    if v_turn.subject is null then
+    if not devart_private.may_propose(v_turn) then
         perform devart_private.refuse_argument('task_id',
             'Only a turn that a work rule started can propose a change.', '55000');
     elsif (p_new.parent = v_turn.commit_id) is not true then
@@ -64919,7 +65390,7 @@ begin
         perform devart_private.refuse_argument('tree', 'must be the id of a git tree');
     elsif p_new.files = '[]' and p_new.merge_commit is null and (p_new.pull_request_title is null
         or (devart_private.issue_of_task(p_new.task_id)).pull_state is distinct from 'open'
-    ) then
+    ) and not devart_private.checks_head_again(v_turn) then
         perform devart_private.refuse_argument('files',
             'must not be empty, except for a merge or a new title of an open pull request');
     end if;
@@ -65004,7 +65475,7 @@ begin
         p_new.tree, p_new.files, p_new.blobs, p_new.title, p_new.pull_request_title,
         p_new.commit_message, p_new.body, p_new.reply, p_new.verification, p_new.left_out,
         devart_private.digest_of_proposal(p_new),
-        (devart_private.issue_of_task(t.id)).pull_number is null,
+        not (devart_private.issue_of_task(t.id)).is_published,
             devart_private.patch_of_turn(t.id),
         p_new.made_by, p_new.is_plain_merge, p_new.triage
     from devart.tasks t where t.id = p_new.task_id
@@ -65097,7 +65568,7 @@ create or replace function devart_private.carried_approval(p_id uuid)
 returns uuid language sql stable
 set search_path = pg_catalog, pg_temp as $$
     with published as materialized (
-        select e.id, e.files, e.verification, e.approval_id, e.commit_id, e.created_at
+        select e.id, e.files, e.approval_id, e.commit_id, e.created_at
         from devart_private.proposals p, devart_private.issue_of_task(p.task_id) i
         join devart_private.coding_turns u on u.issue_id = i.id
         join devart_private.proposals e on e.task_id = u.task_id and e.state = 'published'
@@ -65108,20 +65579,12 @@ set search_path = pg_catalog, pg_temp as $$
     )
     select l.approval_id
     from devart_private.proposals p,
-        (select * from published e order by e.created_at desc limit 1) l,
-        devart_private.verdict_of_proposal(p.id) v, devart_private.verdict_of_proposal(l.id) o
+        (select * from published e order by e.created_at desc limit 1) l
     where p.id = p_id and p.parent = l.commit_id
       and not exists (select from published e where e.approval_id is null)
       and not exists (select jsonb_array_elements(p.files) except select a.f from approved a)
-      and (v ->> 'verdict' = 'verified'
-          or v ->> 'verdict' = o ->> 'verdict' and v ->> 'verdict' <> 'failed'
-          and v -> 'is_flaky' = 'false' and v -> 'reason' = o -> 'reason'
-          and jsonb_path_query_array(p.verification, '$.old_test_commands.tests.failed')
-              is not distinct from
-              jsonb_path_query_array(l.verification, '$.old_test_commands.tests.failed')
-          and (v #> '{tests,missing}') is not distinct from (o #> '{tests,missing}'))
-      and (v #>> '{goal,status}' = 'met'
-          or v #>> '{goal,status}' is not distinct from o #>> '{goal,status}')
+      and devart_private.is_no_worse(
+          devart_private.check_of_proposal(p.id), devart_private.check_of_proposal(l.id))
 $$;
 
 -- Whether a user must approve it, whatever the policies say. An edit alone never publishes.
@@ -65181,9 +65644,16 @@ begin
     values (
         v_request.subject, p_call.task_id, v_request.digest, v_request.action, v_request.key,
         concat('Publish a change to ', p_call.arguments::jsonb ->> 'repository',
-            '. The push runs its code in CI, with the repository''s secrets.',
+            case when exists (
+                select from devart_private.issue_of_task(p_call.task_id) i
+                join devart_private.git_repositories g on g.id::text = i.repository
+                where g.location ^@ '/') then '. It becomes a branch of that folder.'
+            else '. The push runs its code in CI, with the repository''s secrets.' end,
             case when devart_private.changes_workflows(p_id)
                 then ' It changes the repository''s workflows.' end,
+            (select ' Its base takes only signed commits, and GitHub does not sign those of a '
+                'token, so it may refuse the merge.'
+             from devart_private.proposals p where p.id = p_id and p.lacks_signature),
             case when devart_private.ends_in_doubt(p_call.task_id)
                 then ' The agent did not make a tool call that it had asked about.' end,
             devart_private.merge_notice_for((devart_private.issue_of_task(p_call.task_id)).id)),
@@ -65362,6 +65832,7 @@ begin
     return query
     select jsonb_build_object(
             'state', p.state, 'parent', p.parent, 'tree', p.tree, 'files', p.files,
+            'made_at', floor(extract(epoch from p.created_at))::bigint,
             'title', p.title, 'body', p.body, 'branch', i.branch, 'base_ref', u.base_ref,
             'is_on_branch', u.is_on_branch, 'pull_number', i.pull_number,
             'issue_number', i.number, 'commit', p.commit_id, 'commit_message', p.commit_message,
@@ -65370,7 +65841,7 @@ begin
             'goal', v #> '{goal,status}', 'rival_branches', array(
                 select distinct r.branch
                 from devart.tasks t, devart_private.rival_proposals(t.parent_task_id) r
-                where t.id = p.task_id and i.pull_number is null),
+                where t.id = p.task_id and not i.is_published),
             'is_ready', (devart_private.rule_of_issue(i)).ready is true
                 and not devart_private.misses_goal(v) and v -> 'is_flaky' = 'false'
                 and not v @> '{"is_required": true, "is_verified": false}',
@@ -65392,7 +65863,7 @@ $$;
 
 -- files is the diff against GitHub's parent or the merged commit, as devart.proposal returns it.
 create or replace function devart_private.store_proposal_diff(
-    id uuid, files jsonb, dropped_paths text[] default '{}'
+    id uuid, files jsonb, dropped_paths text[] default '{}', lacks_signature boolean default false
 )
 returns void language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -65401,7 +65872,9 @@ begin
     if devart_private.lock_proposal(id) is distinct from 'inspecting' then
         return;
     end if;
-    update devart_private.proposals p set diff = files, dropped_paths = dropped_paths, arguments = (
+    update devart_private.proposals p
+    set diff = files, dropped_paths = dropped_paths, lacks_signature = lacks_signature,
+        arguments = (
         select jsonb_build_object(
             'repository', i.name, 'branch', i.branch,
             'paths', jsonb_path_query_array(p.files, '$[*].path'),
@@ -65420,6 +65893,15 @@ begin
         where p.id = id and devart_private.instructions_of_turn(u) ? 'dry_run'
     ) then
         perform devart_private.end_as_preview(id);
+    elsif exists (
+        select from devart_private.proposals p
+        join devart_private.coding_turns u on u.task_id = p.task_id
+        where p.id = id and (u.kind = 'trial' or p.files = '[]' and p.merge_commit is null
+            and u.kind = 'redo'
+            -- A branch has no title.
+            and (p.pull_request_title <> u.pull_request_title) is not true)
+    ) then
+        perform devart_private.end_as_checked(id);
     else
         perform devart_private.decide_proposal(id, null);
     end if;
@@ -65514,7 +65996,9 @@ begin
     update devart_private.coding_conversations i
     set pull_number = coalesce(pull_number, i.pull_number),
         pull_url = coalesce(pull_url, i.pull_url),
-        pull_state = coalesce(i.pull_state, case when pull_number is not null then 'open' end)
+        pull_state = coalesce(
+            i.pull_state, case when pull_number is not null or i.host = 'git' then 'open' end),
+        pull_checked_at = case when i.host <> 'git' then i.pull_checked_at end
     where i.id = (devart_private.issue_of_task(v_proposal.task_id)).id
     returning jsonb_build_object('commit', commit_id, 'branch', i.branch,
         'pull_number', i.pull_number, 'pull_url', i.pull_url) into v_result;
@@ -65560,7 +66044,8 @@ begin
     elsif exists (
         select from devart_private.proposals p
         join devart_private.coding_turns u on u.task_id = p.task_id
-        where p.id = id and (u.kind = 'checks' or u.kind in ('update', 'redo') and u.is_on_branch)
+        where p.id = id
+          and (u.kind in ('checks', 'trial') or u.kind in ('update', 'redo') and u.is_on_branch)
     ) then
         perform devart_private.end_proposal(
             id, 'withdrawn', case u.kind
@@ -65588,7 +66073,8 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'assignment_id', (devart_private.assignment_of_issue(p_issue.id)).id,
-        'repository', p_issue.name, 'number', p_issue.number, 'title', p_issue.title,
+        'repository', p_issue.name, 'host', p_issue.host, 'number', p_issue.number,
+        'title', p_issue.title,
         'url', p_issue.url, 'conversation', p_issue.conversation, 'branch', p_issue.branch,
         'pull_number', p_issue.pull_number, 'pull_url', p_issue.pull_url,
         'pull_state', p_issue.pull_state, 'cost_usd', coalesce(sum(c.total_usd), 0),
@@ -65681,7 +66167,7 @@ begin
                 from devart_private.coding_turns u join devart.tasks f on f.id = u.task_id
                 where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),
             'requests', devart_private.requests_answered(t.id),
-            'parent', p.parent, 'commit', p.commit_id, 'digest', p.digest,
+            'parent', p.parent, 'tree', p.tree, 'commit', p.commit_id, 'digest', p.digest,
             'approval_id', p.approval_id, 'opens_pull_request', p.opens_pull_request,
             'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
             'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
@@ -65691,6 +66177,11 @@ begin
             'left_out', p.left_out, 'commit_message', p.commit_message, 'reply', p.reply,
             'pull_request_title', p.pull_request_title, 'edited_by', p.edited_by,
             'merge_commit', p.merge_commit, 'dropped_paths', p.dropped_paths,
+            'models', array(
+                select distinct m.model_used from devart_private.coding_turns u
+                join devart.model_calls m on m.task_id = u.task_id
+                where u.issue_id = v_issue.id and u.created_at <= p.created_at
+                  and m.outcome = 'succeeded' and p.made_by <> 'script' order by 1),
             'made_by', p.made_by, 'changes_workflows', devart_private.changes_workflows(p.id),
             'labels', coalesce(p.triage -> 'labels', '[]'),
             'reviewers', coalesce(p.triage -> 'reviewers', '[]'),
@@ -65783,16 +66274,34 @@ set search_path = pg_catalog, pg_temp as $$
         update devart_private.coding_conversations i
         set repository = g.id, name = g.name, installation_id = g.installation_id,
             base = coalesce(i.base, r.base)
-        from devart_private.assignments a, devart_private.github_repositories g,
+        from devart_private.assignments a, devart_private.listed_repositories g,
             devart_private.rule_of_repository(g.name, 'work') r
         where a.task_id = any (p_task_ids) and a.work is not null and a.key is null
           and i.id = a.issue_id and lower(g.name) = lower(i.name)
-          and r.project_id = i.project_id and r.assignable
+          and g.host = i.host and r.project_id = i.project_id and r.assignable
         returning a.task_id, i.repository, nullif(i.base, g.default_branch) as base
     )
     update devart_private.assignments a
     set key = devart_private.choose_key(a, d.repository, d.base)
     from identified d where a.task_id = d.task_id
+$$;
+
+-- Whether an assignment would blindly do again what a conversation has done. A schedule means to.
+create or replace function devart_private.repeats_work(
+    p_assignment devart_private.assignments, p_done_id uuid
+)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return exists (
+        select from devart.tasks t join devart.workflow_runs r on r.id = t.workflow_run_id,
+            devart_private.instructions_of(p_assignment.issue_id, null) n,
+            devart_private.instructions_of(p_done_id, devart_private.revision_of_work(p_done_id)) o
+        where t.id = p_assignment.task_id and r.schedule_id is null
+          and not n ?| '{goal,only_if}'
+          and (n -> 'prompt', n -> 'script', n -> 'variables')
+              is not distinct from (o -> 'prompt', o -> 'script', o -> 'variables'));
+end
 $$;
 
 -- The core's TakenKey, and the reason for users. An older assignment holds the key even while it
@@ -65805,7 +66314,7 @@ language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
     select 'open', case when i.pull_state = 'open'
-        then format('Pull request #%s is already open for this work.', i.pull_number)
+        then devart_private.name_of_pull(i) || ' is already open for this work.'
         else format('Assignment %s is already open for this work.', o.task_id) end
     from devart_private.assignments o join devart.tasks t on t.id = o.task_id
     join devart_private.coding_conversations i on i.id = o.issue_id
@@ -65816,6 +66325,15 @@ set max_parallel_workers_per_gather = 0 as $$
     union all
     select 'declined', d.reason || ' To propose it again, retry this assignment.'
     from devart_private.declined_keys d where d.key = p_assignment.key
+    union all
+    select 'merged', format('%s has already made this change, and no goal shows '
+        'whether it is needed again. To make it again, retry this assignment, or give the '
+        'campaign another name.', devart_private.name_of_pull(i))
+    from devart_private.assignments o
+    join devart_private.coding_conversations i on i.id = o.issue_id
+    where o.key = p_assignment.key and o.issue_id <> p_assignment.issue_id
+      and i.pull_state = 'merged' and not p_assignment.is_started and not p_assignment.is_forced
+      and devart_private.repeats_work(p_assignment, i.id)
     limit 1
 $$;
 
@@ -65826,7 +66344,7 @@ set search_path = pg_catalog, pg_temp as $$
     select (devart_private.taken_key(a)).reason from devart.tasks t
     join devart_private.assignments a on a.task_id = t.parent_task_id
     join devart_private.coding_conversations i on i.id = a.issue_id
-    where t.id = p_task_id and a.key is not null and i.pull_number is null
+    where t.id = p_task_id and a.key is not null and not i.is_published
 $$;
 
 -- The proposals of other assignments with this one's key whose commits may be on GitHub, with a
@@ -65840,7 +66358,7 @@ set max_parallel_workers_per_gather = 0 as $$
     join devart_private.coding_conversations i on i.id = o.issue_id
     join devart_private.coding_turns u on u.issue_id = i.id
     join devart_private.proposals p on p.task_id = u.task_id
-    where a.task_id = p_task_id and i.pull_number is null and p.commit_id is not null
+    where a.task_id = p_task_id and not i.is_published and p.commit_id is not null
 $$;
 
 -- Whether an assignment must wait with its start, because the bridge has yet to say whether a
@@ -65853,7 +66371,7 @@ set search_path = pg_catalog, pg_temp as $$
         where a.task_id = p_task_id and not a.is_started
           and (devart_private.taken_key(a)).kind is null and exists (
               select from devart_private.outbox o
-              where o.topic = 'github.publish' and o.buried_at is null
+              where o.topic in ('github.publish', 'git.publish') and o.buried_at is null
                 and o.payload ->> 'id' = r.id::text))
 $$;
 
@@ -65879,7 +66397,7 @@ returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.decline_key(a.key, 'An earlier change for this work was rejected.')
     from devart_private.issue_of_task(p_task_id) i
-    join devart_private.assignments a on a.issue_id = i.id where i.pull_number is null
+    join devart_private.assignments a on a.issue_id = i.id where not i.is_published
 $$;
 
 -- A closed pull request declines its work, also after its assignment was cancelled.
@@ -65889,7 +66407,8 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if new.pull_state = 'closed' then
         perform devart_private.decline_key(
-            a.key, concat('Pull request', ' #' || new.pull_number, ' for this work was closed.'))
+            a.key, concat(devart_private.name_of_pull(new), ' for this work was ',
+                case new.host when 'git' then 'deleted.' else 'closed.' end))
         from devart_private.assignments a
         where a.issue_id = new.id and not devart_private.is_abandoned(new.id);
     else
@@ -65911,13 +66430,70 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.decline_key(old.key, format(
-        'Pull request #%s for this work was open when its assignment was deleted.', i.pull_number))
+        '%s for this work was open when its assignment was deleted.',
+        devart_private.name_of_pull(i)))
     from devart_private.coding_conversations i where i.id = old.issue_id and i.pull_state = 'open';
     return old;
 end
 $$;
 create or replace trigger assignments_keep_key before delete on devart_private.assignments
     for each row when (old.key is not null) execute function devart_private.keep_key_of_open_pull();
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/assignment_dependents.sql ----
+
+begin;
+-- The tasks that wait for an assignment's merge are cancelled when it is declined. They wait again
+-- if its pull request is reopened.
+
+create or replace function devart_private.why_dependent_ends(p_assignment_id uuid)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select 'depends on assignment ' || p_assignment_id::text || ', which ended without a merge'
+$$;
+
+-- The direct and indirect dependents that a declined assignment has cancelled. The error of one
+-- that a user has cancelled names no dependency.
+create or replace function devart_private.dependents_ended_with(p_assignment_id uuid)
+returns uuid[] language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+begin
+    return array(
+        with recursive ended (id) as (
+            select t.id from devart_private.dependents(p_assignment_id) d (id)
+            join devart.tasks t on t.id = d.id
+            where t.status = 'CANCELLED' and t.template_id is null
+              and t.last_error = devart_private.why_dependent_ends(p_assignment_id)
+            union
+            select t.id from ended e cross join devart_private.dependents(e.id) d (id)
+            join devart.tasks t on t.id = d.id
+            where t.status = 'CANCELLED' and t.template_id is null
+              and t.last_error like 'depends on task %, which was cancelled'
+        )
+        select e.id from ended e);
+end
+$$;
+
+-- Each follows its own dependencies, so one with another cancelled dependency stays cancelled. The
+-- caller has locked them.
+create or replace function devart_private.resume_dependents(p_assignment_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_ids constant uuid[] := devart_private.dependents_ended_with(p_assignment_id);
+begin
+    loop
+        update devart.tasks t set status = 'TODO', finished_at = null, last_error = null
+        where t.id = any (array(
+            select o.id from devart.tasks o where o.id = any (v_ids) and o.status = 'CANCELLED'
+              and o.last_error is not null and devart_private.cancelled_dependency(o.id) is null));
+        exit when not found;
+    end loop;
+end
+$$;
 reset role;
 commit;
 
@@ -65945,12 +66521,14 @@ declare
     v_id uuid;
 begin
     insert into devart_private.coding_conversations (
-        project_id, repository, name, title, base, conversation, branch)
-    select p_project_id, lower(p_repository), p_repository, p_title, p_base,
+        project_id, repository, name, title, base, host, conversation, branch)
+    select p_project_id, coalesce(g.id::text, lower(p_repository)), coalesce(g.name, p_repository),
+        p_title, coalesce(p_base, g.base), case when g.id is null then 'github' else 'git' end,
         format('github:%s@task-%s', left(p_repository, 170), h),
         concat((devart_private.rule_of_repository(p_repository, 'work')).branch_prefix,
             'devart/task-', h)
     from left(gen_random_uuid()::text, 8) h
+    left join devart_private.git_repositories g on lower(g.name) = lower(p_repository)
     returning id into v_id;
     return v_id;
 end
@@ -65966,11 +66544,11 @@ set search_path = pg_catalog, pg_temp as $$
     order by t.finished_at desc, u.created_at desc limit 1
 $$;
 
--- The core's Step for an assignment.
-create or replace function devart_private.step_of_assignment(p_task devart.tasks)
+-- The core's assignment::Facts.
+create or replace function devart_private.progress_of_assignment(p_task devart.tasks)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.judge_assignment(jsonb_build_object(
+    select jsonb_build_object(
         'stage', case
             when p_task.status = 'WAITING' then case when a.is_started then 'started'
                 when exists (
@@ -66004,11 +66582,11 @@ set search_path = pg_catalog, pg_temp as $$
                 'goal_on_base', u.goal_on_base,
                 'leaves_change', p.id is null and (
                     u.continues is not null and devart_private.has_only_replied(t)
-                    or u.is_on_branch and i.pull_number is null) is true)
+                    or u.is_on_branch and not i.is_published) is true)
             from devart_private.last_finished_turn(i.id) t
             join devart_private.coding_turns u on u.task_id = t.id
             left join devart_private.proposals p
-                on p.id = (devart_private.last_proposal(t.id)).id)))
+                on p.id = (devart_private.last_proposal(t.id)).id))
     from devart_private.assignments a
     join devart_private.coding_conversations i on i.id = a.issue_id
     where a.task_id = p_task.id
@@ -66035,12 +66613,12 @@ begin
     -- DONE and SKIPPED would start them.
     perform devart_private.cancel_unfinished(
         array(select d from devart_private.dependents(p_task.id) d where devart_private.waits(d)),
-        format('depends on assignment %s, which ended without a merge', p_task.id))
-    where p_outcome not in ('merged', 'not_needed');
+        devart_private.why_dependent_ends(p_task.id))
+    where p_outcome not in ('merged', 'already_merged', 'not_needed');
     update devart.tasks t
     set status = case when p_outcome is null then 'FAILED'
             when p_outcome = 'declined' and t.template_id is null then 'CANCELLED'
-            when p_outcome in ('declined', 'already_open') then 'SKIPPED'
+            when p_outcome in ('declined', 'already_open', 'already_merged') then 'SKIPPED'
             else 'DONE' end::devart.task_status,
         finished_at = now(), last_error = p_error,
         result = jsonb_build_object('outcome', p_outcome)
@@ -66061,7 +66639,8 @@ set search_path = pg_catalog, pg_temp as $$
             then format('No work rule of this project allows assignments in %s.', p_issue.name)
         when a.work is not null and a.key is null then format(
             'The GitHub bridge does not list %s. Check its current name, and the access of the App '
-            'or the token. A new repository is listed within a few minutes.', p_issue.name)
+            'or the token. A new repository is listed within a few minutes. For a folder or '
+            'another host: devart repo add', p_issue.name)
         when not devart_private.is_branch_name(p_issue.base)
             or devart_private.is_agents_branch(p_issue.base)
             then format('The branch %s cannot be a base.', to_jsonb(p_issue.base))
@@ -66127,7 +66706,8 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_issue constant devart_private.coding_conversations :=
         devart_private.issue_of_assignment(p_task.id);
-    v_step constant jsonb := devart_private.step_of_assignment(p_task);
+    v_step constant jsonb :=
+        devart_private.judge_assignment(devart_private.progress_of_assignment(p_task));
     v_turn constant devart.tasks := coalesce((
         select t from devart_private.assignments a join devart.tasks t on t.id = a.screening_id
         where a.task_id = p_task.id and p_task.status = 'BLOCKED'
@@ -66155,13 +66735,19 @@ begin
     when 'resume' then
         update devart.tasks t set status = 'TODO', finished_at = null, last_error = null
         where t.id = p_task.id returning t.* into p_task;
+        perform devart_private.resume_dependents(p_task.id);
         perform devart_private.advance_assignment(p_task);
     when 'follow', 'announce_cancellation' then
         perform devart_private.report_assignment(v_issue, p_task.status = 'CANCELLED');
     when 'end' then
         perform devart_private.end_assignment(p_task, v_step ->> 'detail', case
-            when v_step ->> 'detail' not in ('declined', 'already_open') then null
+            when v_step ->> 'detail' not in ('declined', 'already_open', 'already_merged') then null
             when v_why_taken is not null then v_why_taken
+            when v_issue.is_branch_gone then format('Its branch was deleted or reset, and devart '
+                'has not found its change on the base. If it was merged with edits: devart '
+                'campaign settle %s merged', p_task.id)
+            when v_issue.host = 'git'
+                and v_issue.pull_state = 'closed' then 'A user has declined it.'
             when v_issue.pull_state = 'closed' then 'The pull request was closed.'
             when v_issue.is_archived then 'The repository was archived.'
             else v_turn.last_error end);
@@ -66194,7 +66780,8 @@ declare
 begin
     foreach v_id in array p_ids loop
         v_all := array(select t.id from devart.tasks t where t.id = any (
-            devart_private.task_trees(array[v_id]) || devart_private.dependents_of(array[v_id])));
+            devart_private.task_trees(array[v_id]) || devart_private.dependents_of(array[v_id])
+                || devart_private.dependents_ended_with(v_id)));
         continue when cardinality(v_all) > cardinality(array(
             select t.id from devart.tasks t where t.id = any (v_all)
             order by t.id for no key update skip locked));
@@ -66205,6 +66792,7 @@ begin
         -- A change that commits after this statement leaves its row for the next round.
         delete from devart_private.changed_assignments c where c.task_id = v_id;
         perform devart_private.advance_assignment(t) from devart.tasks t where t.id = v_id;
+        perform devart_private.advance_requests(v_id);
         v_count := v_count + 1;
     end loop;
     return v_count;
@@ -66261,7 +66849,9 @@ begin
         new.status := 'TODO';
     elsif old.status = any (devart_private.finished_statuses()) then
         new.result := null;
-        update devart_private.assignments a set is_started = false, is_cancelled_with_run = false
+        update devart_private.assignments a
+        set is_started = false, is_cancelled_with_run = false,
+            is_forced = a.is_forced or old.result @> '{"outcome": "already_merged"}' is true
         where a.task_id = new.id;
         delete from devart_private.declined_keys d using devart_private.assignments a
         where old.result ->> 'outcome' = 'declined' and a.task_id = new.id and d.key = a.key;
@@ -66293,7 +66883,7 @@ begin
     from devart.tasks t
     where t.id = new.depends_on and t.status <> 'CANCELLED'
       and case when t.kind = 'assignment' then t.result ->> 'outcome' end
-          not in ('merged', 'not_needed');
+          not in ('merged', 'already_merged', 'not_needed');
     return new;
 end
 $$;
@@ -66365,41 +66955,14 @@ commit;
 begin;
 -- Sends an assignment's work back, and merges the base into its pull request.
 
--- Why a conversation cannot get a turn within its assignment's run and budget, or null.
-create or replace function devart_private.why_no_further_turn(
-    p_issue devart_private.coding_conversations
-)
-returns text language sql stable
+-- Starts the turn that merges the base into a pull request. The caller has locked the assignment.
+create or replace function devart_private.add_update_turn(p_issue_id uuid)
+returns uuid language sql
 set search_path = pg_catalog, pg_temp as $$
-    select case
-        when p_issue.pull_state = 'merged' then 'Its pull request was merged.'
-        when t.status = 'DONE' then 'It has ended. To look at it again, repeat devart assign.'
-        when t.status is distinct from 'WAITING'
-            then format('The assignment is not open. To resume it: devart task retry %s', t.id)
-        when (devart_private.rule_of_issue(p_issue)).assignable is not true
-            then format('No work rule of this project allows assignments in %s.', p_issue.name) end
-    from devart_private.assignment_of_issue(p_issue.id) t
-$$;
-
--- Starts the turn that merges the base into a pull request. Returns why it cannot, or null. The
--- caller has locked the assignment.
-create or replace function devart_private.start_update(p_issue_id uuid)
-returns text language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_problem constant text := (
-        select case when i.pull_state is distinct from 'open' then 'It has no open pull request.'
-            when exists (select from devart_private.open_turns(i.id)) then 'It has an open turn.'
-            else devart_private.why_no_further_turn(i) end
-        from devart_private.coding_conversations i where i.id = p_issue_id);
-begin
-    perform devart_private.add_issue_turn(jsonb_build_object(
+    select devart_private.add_issue_turn(jsonb_build_object(
         'issue_id', p_issue_id, 'kind', 'update', 'subject', gen_random_uuid(), 'message',
         'devart has merged the base branch into the pull request. Resolve any conflict, fix any '
         'failure that the merge has caused, and change nothing else.'))
-    where v_problem is null;
-    return v_problem;
-end
 $$;
 
 -- Work that was rejected or closed is sent back only with declined. Errors: P0002, 42501.
@@ -66426,36 +66989,7 @@ begin
     perform devart_private.require_active_project(v_task.project_id);
     v_issue := devart_private.issue_of_assignment(id);
     v_is_retry := v_task.status = 'FAILED' or v_task.result ->> 'outcome' = 'declined';
-    v_problem := case
-        when not devart_private.has_earlier_instructions(v_issue.id)
-            then 'It has no work with earlier instructions.'
-        when v_task.needs_approval then 'Its approval to start does not cover a revision.'
-        when v_task.result ->> 'outcome' = 'declined' and declined is not true
-            then 'It was declined. To propose it again, name its repository with --repo.'
-        when v_is_retry and exists (
-            select from devart.workflow_runs r
-            where r.id = v_task.workflow_run_id and r.status = 'FAILED')
-                and v_task.status = 'FAILED'
-            then format('Its run has failed. To redo all of its failures: devart workflow retry %s',
-                v_task.workflow_run_id)
-        when v_is_retry then null
-        -- A condition is about the base, and a turn on an open pull request has its branch.
-        when v_issue.pull_state = 'open' and nullif(
-            devart_private.instructions_of(v_issue.id, null) ->> 'only_if',
-            devart_private.instructions_of(
-                v_issue.id, devart_private.revision_of_work(v_issue.id)) ->> 'only_if') is not null
-            then format('A revised condition cannot run on an open pull request. To start again: '
-                'devart campaign close %1$s, and then devart task retry %1$s', id)
-        when exists (
-            select from devart_private.open_turns(v_issue.id) u
-            where u.is_afresh and u.commit_id is null) then 'It has already been sent back.'
-        when devart_private.pull_status(v_issue) ->> 'state' = 'changed_by_user'
-            then 'A user has changed its branch.'
-        when exists (
-            select from devart_private.open_turns(v_issue.id) u
-            where (devart_private.last_proposal(u.task_id)).state = 'publishing')
-            then 'Its change is being published. Try again afterwards.'
-        else devart_private.why_no_further_turn(v_issue) end;
+    v_problem := devart_private.refusal_of(id, 'redo', null, declined is true);
     if v_problem is null and dry_run is not true and v_is_retry then
         begin
             perform devart.retry_task(id);
@@ -66481,8 +67015,8 @@ commit;
 -- ---- sql/idempotent/coding/pull_states.sql ----
 
 begin;
--- The state of an assignment's open pull request, and the facts for a decision about its merge. The
--- core decides both (pg_devart/core/src/coding/pull_state.rs and merge.rs).
+-- The facts about an assignment's open pull request, from which the core derives its state and the
+-- decision about its merge (pg_devart/core/src/coding/pull_state.rs and merge.rs).
 
 -- The proposals for which devart has made a commit. The branch may not have the last one yet.
 create or replace function devart_private.commits_of_issue(p_issue_id uuid)
@@ -66532,6 +67066,18 @@ set search_path = pg_catalog, pg_temp as $$
     where a.issue_id = p_issue_id and a.action = p_action order by a.created_at desc limit 1
 $$;
 
+-- An action that is with the bridge is open only while its message exists.
+create or replace function devart_private.is_action_open(p_action devart_private.pull_actions)
+returns boolean language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return p_action.state = 'waiting' or p_action.state in ('queued', 'sent') and exists (
+        select from devart_private.outbox o
+        where o.topic in ('github.pull', 'git.pull') and o.buried_at is null
+          and o.payload ->> 'id' = p_action.id::text);
+end
+$$;
+
 -- The core's pull_state::Facts.
 create or replace function devart_private.pull_state_facts(
     p_issue devart_private.coding_conversations
@@ -66553,13 +67099,18 @@ begin
             then v_reading.pull end,
         'checks', v_reading.checks, 'base', v_made.base, 'is_own', v_reading.is_own is true,
         'quiet_seconds', coalesce(extract(epoch from v_reading.read_at - v_reading.quiet_since), 0),
+        'branch', case when p_issue.host = 'git' then jsonb_build_object(
+            'name', p_issue.branch, 'link', p_issue.pull_url, 'problem', p_issue.branch_problem,
+            'is_in_folder', exists (
+                select from devart_private.git_repositories g
+                where g.id::text = p_issue.repository and g.location ^@ '/')) end,
         'has_open_turn', exists (select from devart_private.open_turns(p_issue.id)),
         'checks_have_used_their_turns', case when v_reading.checks -> 'failed' <> '[]'
             then devart_private.checks_have_used_their_turns(p_issue.id) else false end,
         'is_merging', exists (
             select from devart_private.pull_actions a
             where a.issue_id = p_issue.id and a.action = 'merge'
-              and a.state in ('queued', 'sent')));
+              and a.state in ('waiting', 'queued', 'sent') and devart_private.is_action_open(a)));
 end
 $$;
 
@@ -66588,35 +67139,6 @@ begin
 end
 $$;
 
--- The core's Status with `since`, or null unless an assignment's pull request is open.
-create or replace function devart_private.pull_status(p_issue devart_private.coding_conversations)
-returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_reading devart_private.pull_readings;
-    v_status jsonb;
-begin
-    if p_issue.pull_state is distinct from 'open' or p_issue.number is not null then
-        return null;
-    end if;
-    select r.* into v_reading from devart_private.pull_readings r where r.issue_id = p_issue.id;
-    v_status := devart_private.judge_pull(devart_private.pull_state_facts(p_issue));
-    return v_status || jsonb_build_object(
-        'reason', concat_ws(' ', case when p_issue.is_pull_missing
-                then 'GitHub no longer shows the pull request to devart.'
-                else v_status ->> 'reason' end,
-            devart_private.failed_pull_actions(v_reading, p_issue.id),
-            nullif(v_reading.order_problem, v_status ->> 'reason')),
-        'since', case
-            when v_status ->> 'state' = v_reading.state then v_reading.state_since
-            when v_status ->> 'state' = 'merging'
-                then (devart_private.last_pull_action(p_issue.id, 'merge')).created_at
-            else coalesce(v_reading.read_at, (
-                select max(c.created_at) from devart_private.commits_of_issue(p_issue.id) c),
-                now()) end);
-end
-$$;
-
 -- Whether an assignment has ended, or is about to be cancelled with its run.
 create or replace function devart_private.has_assignment_ended(p_issue_id uuid)
 returns boolean language sql stable
@@ -66626,68 +67148,188 @@ set search_path = pg_catalog, pg_temp as $$
         where r.id = a.workflow_run_id and r.status = 'CANCELLED')
     from (values (1)) one left join devart_private.assignment_of_issue(p_issue_id) a on true
 $$;
+reset role;
+commit;
 
--- The core's merge::Change. Until the pull request is read, it is about devart's last commit.
+-- ---- sql/idempotent/coding/merge_facts.sql ----
+
+begin;
+-- Loads the core's merge::Facts (pg_devart/core/src/coding/merge.rs).
+
+-- How long a merge keeps its base, and its share of a standing order's merges, from others.
+create or replace function devart_private.hold_lifetime()
+returns interval language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select interval '1 hour'
+$$;
+
+-- The core's merge::Change for the pull request's head, or until that is read, for devart's last
+-- commit.
 create or replace function devart_private.change_to_merge(
-    p_issue devart_private.coding_conversations
+    p_conversation devart_private.coding_conversations, p_pull jsonb
 )
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_ids constant uuid[] := devart_private.proposals_up_to(p_issue.id, coalesce(
-        devart_private.pull_state_facts(p_issue) #>> '{pull,head}',
-        devart_private.last_published_commit(p_issue.id)));
-    v_verdict constant jsonb := devart_private.verdict_of_proposal(v_ids[1]);
+    v_id constant uuid := p_conversation.id;
+    v_head constant text :=
+        coalesce(p_pull ->> 'head', devart_private.last_published_commit(v_id));
+    v_line constant uuid[] := devart_private.proposals_up_to(v_id, v_head);
+    v_redo constant record := devart_private.last_redo_of(v_id, v_head);
 begin
-    return jsonb_build_object(
-        'is_mergeable', (devart_private.rule_of_issue(p_issue)).mergeable is true,
-        'has_ended', devart_private.has_assignment_ended(p_issue.id),
-        'has_earlier_instructions', devart_private.has_earlier_instructions(p_issue.id) is true,
-        'misses_goal', (devart_private.instructions_of(p_issue.id, null) ? 'goal') is true
-            and v_verdict #>> '{goal,status}' is distinct from 'met',
-        'is_empty', exists (
-            select from devart_private.pull_readings r
-            where r.issue_id = p_issue.id and r.pull -> 'changed_files' = '0'),
-        'verdict', coalesce(v_verdict ->> 'verdict', 'not_run'),
-        'is_each_commit_approved', v_ids is not null and not exists (
-            select from devart_private.proposals p
-            where p.id = any (v_ids) and p.approval_id is null),
-        'changes_workflows', exists (
-            select from unnest(v_ids) p (id) where devart_private.changes_workflows(p.id)));
+    return (
+        select jsonb_build_object(
+            'is_mergeable', (devart_private.rule_of_issue(p_conversation)).mergeable is true,
+            'has_ended', devart_private.has_assignment_ended(v_id),
+            'has_earlier_instructions', devart_private.revised_since(
+                v_id, devart_private.revision_of_commit(v_id, v_head)) is not null,
+            'has_goal', (devart_private.instructions_of(v_id, null) ? 'goal') is true,
+            'is_empty', (p_pull -> 'changed_files' = '0') is true,
+            'published', devart_private.check_of_proposal(v_line[1]),
+            'redone', case when v_redo.revision is not null
+                then devart_private.check_of_proposal(v_redo.proposal_id) end,
+            'base_commit', coalesce(
+                (array_agg(p.merge_commit order by l.place)
+                    filter (where p.merge_commit is not null))[1],
+                (array_agg(p.parent order by l.place desc))[1]),
+            'is_each_commit_approved', bool_and(p.approval_id is not null) is true,
+            'changes_workflows', bool_or(devart_private.changes_workflows(p.id)) is true)
+        from unnest(v_line) with ordinality l (id, place)
+        join devart_private.proposals p on p.id = l.id);
 end
 $$;
 
--- The core's merge::Step. p_order_id is null for a user's request. p_is_queued says that the
--- question is about the merge that is queued.
-create or replace function devart_private.merge_step(
-    p_issue devart_private.coding_conversations, p_method text, p_order_id uuid,
-    p_is_queued boolean default false
+create or replace function devart_private.base_key(
+    p_conversation devart_private.coding_conversations, p_base text
 )
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select p_conversation.repository || ' ' || p_base
+$$;
+
+-- The core's merge::Trial, or null.
+create or replace function devart_private.last_trial(p_conversation_id uuid, p_head text)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select jsonb_build_object(
+            'is_running', t.status <> all (devart_private.finished_statuses()),
+            'base_commit', u.merge_commit,
+            'check', (
+                select devart_private.check_of_proposal(p.id)
+                from devart_private.last_proposal(t.id) p where p.state = 'checked'),
+            'is_undisturbed', exists (
+                select from devart_private.pull_actions a
+                where a.issue_id = u.issue_id and a.trial_id = t.id
+                  and a.state in ('waiting', 'queued', 'sent')
+                  and t.finished_at > now() - devart_private.hold_lifetime() and not exists (
+                      select from devart_private.pull_actions o
+                      where o.base_key = a.base_key and o.held_at > u.created_at and o.id <> a.id)))
+        from devart_private.coding_turns u join devart.tasks t on t.id = u.task_id
+        where u.issue_id = p_conversation_id and u.kind = 'trial' and u.checked_commit = p_head
+          and t.status <> 'CANCELLED'
+          and (u.created_at < (devart_private.last_redo_of(u.issue_id, p_head)).at) is not true
+        order by u.created_at desc limit 1);
+end
+$$;
+
+-- The core's merge::Order, without the counts of the order's other merges.
+create or replace function devart_private.order_facts(
+    p_conversation_id uuid, p_order_id uuid, p_head text
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+begin
+    return (
+        select jsonb_build_object(
+            'was_ready', exists (
+                select from devart_private.pull_readings r
+                where r.issue_id = p_conversation_id and r.was_ready
+            ) or bool_or(a.action = 'ready' and (a.state <> 'refused' or a.is_attempted)) is true,
+            'updates', count(*) filter (where a.action = 'update' and a.order_id = p_order_id),
+            'was_update_rejected', exists (
+                select from devart_private.coding_turns u
+                join devart_private.proposals p on p.task_id = u.task_id
+                where u.issue_id = p_conversation_id and u.kind = 'update'
+                  and p.state = 'rejected' and p.parent = p_head),
+            'was_enqueued', bool_or(a.state = 'enqueued' and a.head = p_head) is true,
+            'was_refused', bool_or(a.action = 'merge' and a.is_attempted
+                and a.state in ('refused', 'unknown') and a.head = p_head
+                and a.finished_at > now() - interval '1 hour') is true,
+            'confirmed', 0, 'unconfirmed', '[]'::jsonb)
+        from devart_private.pull_actions a where a.issue_id = p_conversation_id);
+end
+$$;
+
+-- p_order_id is null for a user's request.
+create or replace function devart_private.merge_facts(
+    p_conversation devart_private.coding_conversations, p_method text, p_order_id uuid
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_state constant jsonb := devart_private.pull_state_facts(p_conversation);
+    v_pull constant jsonb := v_state -> 'pull';
+    v_base_key constant text := devart_private.base_key(p_conversation, v_pull ->> 'base');
+begin
+    return jsonb_build_object(
+        'state', v_state, 'change', devart_private.change_to_merge(p_conversation, v_pull),
+        'trial', devart_private.last_trial(p_conversation.id, v_pull ->> 'head'),
+        'is_base_taken', exists (
+            select from devart_private.pull_actions o
+            where o.base_key = v_base_key and o.held_at > now() - devart_private.hold_lifetime()
+              and o.issue_id <> p_conversation.id and (o.state in ('waiting', 'queued', 'sent')
+                  -- A reading can be older than that merge, or come from a replica that lags.
+                  or o.state = 'done' and o.base_commit = v_pull ->> 'base_head')),
+        'method', p_method,
+        'order', case when p_order_id is not null
+            then devart_private.order_facts(p_conversation.id, p_order_id, v_pull ->> 'head') end);
+end
+$$;
+
+-- The merges of an order after which the base's checks have passed, and the others that have begun.
+-- Those include the merges of an order that it has replaced.
+create or replace function devart_private.merges_of_order(p_order_id uuid, p_except_id uuid)
 returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select devart_private.judge_merge(jsonb_build_object(
-        'state', devart_private.pull_state_facts(p_issue)
-            || case when p_is_queued then jsonb '{"is_merging": false}' else '{}' end,
-        'change', devart_private.change_to_merge(p_issue), 'method', p_method,
-        'order', (
-            select jsonb_build_object(
-                'was_ready', (bool_or(r.was_ready) or bool_or(a.action = 'ready'
-                    and (a.state <> 'refused' or a.is_attempted))) is true,
-                'updates', count(*) filter (where a.action = 'update' and a.order_id = p_order_id),
-                'was_update_rejected', exists (
-                    select from devart_private.coding_turns u
-                    join devart_private.proposals p on p.task_id = u.task_id
-                    join devart_private.pull_readings l on l.pull ->> 'head' = p.parent
-                    where u.issue_id = p_issue.id and l.issue_id = p_issue.id
-                      and u.kind = 'update' and p.state = 'rejected'),
-                'was_enqueued', bool_or(a.state = 'enqueued' and a.head = r.pull ->> 'head')
-                    is true,
-                'was_refused', bool_or(a.action = 'merge' and a.is_attempted
-                    and a.state in ('refused', 'unknown') and a.head = r.pull ->> 'head'
-                    and a.finished_at > now() - interval '1 hour') is true)
-            from devart_private.pull_readings r
-            left join devart_private.pull_actions a on a.issue_id = r.issue_id
-            where r.issue_id = p_issue.id having p_order_id is not null)))
+    select jsonb_build_object(
+        'confirmed', count(*) filter (where a.is_confirmed and a.order_id = p_order_id),
+        'unconfirmed', coalesce(jsonb_agg(concat(i.name, '#', i.pull_number) order by a.held_at)
+            filter (where a.issue_id <> p_except_id and case
+            when a.state in ('waiting', 'queued', 'sent')
+                then a.held_at > now() - devart_private.hold_lifetime()
+            when not a.is_watched then false
+            when a.state = 'done' then a.finished_at > now() - interval '1 day'
+            when a.state = 'unknown' then a.finished_at > now() - interval '5 minutes'
+            else i.pull_state <> 'closed' and exists (
+                select from devart_private.pull_readings r
+                where r.issue_id = a.issue_id and r.pull -> 'is_queued' = 'true') end), '[]'))
+    from devart_private.merge_orders own
+    join devart_private.merge_orders o on (o.project_id, o.name) = (own.project_id, own.name)
+    join devart_private.pull_actions a on a.order_id = o.id and a.action = 'merge'
+    join devart_private.coding_conversations i on i.id = a.issue_id
+    where own.id = p_order_id
+$$;
+
+-- The core's merge::Step.
+create or replace function devart_private.merge_step(
+    p_conversation devart_private.coding_conversations, p_method text, p_order_id uuid
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_facts jsonb := devart_private.merge_facts(p_conversation, p_method, p_order_id);
+    v_step constant jsonb := devart_private.judge_merge(v_facts);
+begin
+    -- The counts can only hold a merge back, and they are costly in a large campaign.
+    if p_order_id is null or v_step ->> 'step' not in ('merge', 'start_trial') then
+        return v_step;
+    end if;
+    v_facts['order'] :=
+        (v_facts -> 'order') || devart_private.merges_of_order(p_order_id, p_conversation.id);
+    return devart_private.judge_merge(v_facts);
+end
 $$;
 reset role;
 commit;
@@ -66705,7 +67347,7 @@ returns jsonb language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'number', p_issue.pull_number, 'url', p_issue.pull_url, 'state', p_issue.pull_state)
-    where p_issue.pull_number is not null
+    where p_issue.is_published
 $$;
 
 -- Whether devart hears of comments and all reviews. A webhook can exist without an App.
@@ -66807,6 +67449,226 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/coding/assignment_views.sql ----
+
+begin;
+-- Loads the facts about assignments, from which the core derives what every interface shows and
+-- what a user may do (pg_devart/core/src/coding/view.rs).
+
+-- The proposal that stands for a conversation's work: the diff that waits, or else the last check
+-- of its last commit. Without a commit, it is the last diff, unless a later turn has taken that
+-- over.
+create or replace function devart_private.shown_proposal(p_issue_id uuid)
+returns uuid language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_last record;
+    v_commit record;
+    v_redo record;
+begin
+    select p.id, p.state, p.opens_pull_request, p.diff is not null as has_diff into v_last
+    from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
+    where u.issue_id = p_issue_id and u.subject is not null
+    order by p.created_at desc limit 1;
+    if not found then
+        return null;
+    elsif v_last.opens_pull_request or v_last.state in ('pending', 'publishing') then
+        return case when v_last.has_diff
+            and v_last.state not in ('returned', 'outdated', 'withdrawn') then v_last.id end;
+    end if;
+    select c.id, c.commit_id into v_commit from devart_private.commits_of_issue(p_issue_id) c
+    where c.state = 'published' order by c.created_at desc limit 1;
+    v_redo := devart_private.last_redo_of(p_issue_id, v_commit.commit_id);
+    return case when v_redo.revision is null then v_commit.id else v_redo.proposal_id end;
+end
+$$;
+
+-- The core's view::Pull.
+create or replace function devart_private.pull_in_view(
+    p_conversation devart_private.coding_conversations, p_order devart_private.merge_orders
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_reading devart_private.pull_readings;
+begin
+    select r.* into v_reading from devart_private.pull_readings r
+    where r.issue_id = p_conversation.id;
+    return jsonb_build_object(
+        'merge', devart_private.merge_facts(p_conversation, p_order.method, p_order.id),
+        'is_missing', p_conversation.is_pull_missing,
+        'failures', devart_private.failed_pull_actions(v_reading, p_conversation.id),
+        'order_problem', v_reading.order_problem,
+        'read_state', v_reading.state, 'read_state_since', v_reading.state_since,
+        'changed_at', coalesce((
+            select a.created_at from devart_private.pull_actions a
+            where a.issue_id = p_conversation.id and a.action = 'merge'
+              and a.state in ('waiting', 'queued', 'sent')
+        ), v_reading.read_at, (
+            select max(c.created_at) from devart_private.commits_of_issue(p_conversation.id) c)));
+end
+$$;
+
+-- The core's view::Instructions, and has_goal.
+create or replace function devart_private.revised_instructions_in_view(
+    p_issue_id uuid, p_has_turn boolean
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_now constant jsonb := devart_private.instructions_of(p_issue_id, null);
+    v_revised constant jsonb := case when p_has_turn then
+        devart_private.revised_since(p_issue_id, devart_private.revision_of_work(p_issue_id)) end;
+begin
+    return jsonb_build_object(
+        'has_goal', v_now ? 'goal', 'has_prompt', v_now ? 'prompt',
+        'are_earlier', v_revised is not null,
+        'has_new_condition', v_revised ->> 'only_if' is not null,
+        'is_sent_back', v_revised is not null and exists (
+            select from devart_private.open_turns(p_issue_id) u
+            where u.is_afresh and u.commit_id is null));
+end
+$$;
+
+-- summary is the core's View, with the members that an assignment and a campaign's row share.
+-- p_method and p_is_named belong to a user's request. The plans must use indexes, because a session
+-- keeps those that it made for small tables.
+create or replace function devart_private.views_of_assignments(
+    p_ids uuid[], p_method text default null, p_is_named boolean default false
+)
+returns table (
+    id uuid, issue_id uuid, turn_id uuid, proposal_id uuid, approval_id uuid, has_goal boolean,
+    summary jsonb
+)
+language plpgsql stable
+set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
+set max_parallel_workers_per_gather = 0 as $$
+#variable_conflict use_column
+declare
+    v_has_stops constant boolean := exists (select from devart.stops);
+begin
+    return query
+    with run as materialized (
+        select r.id, array_agg(t.id) as task_ids,
+            case when r.id is not null then jsonb_build_object('id', r.id,
+                'has_failed', r.status = 'FAILED', 'is_cancelled', r.status = 'CANCELLED') end
+                as facts,
+            exists (select from devart_private.revisions_of_run(r.id)) as is_revised,
+            devart_private.why_campaign_holds(w.project_id, w.name) as hold, (
+                select o from devart_private.merge_orders o
+                where (o.project_id, o.name) = (w.project_id, w.name::text) and o.ended_at is null
+            ) as standing_order
+        from devart.tasks t left join devart.workflow_runs r on r.id = t.workflow_run_id
+        left join devart.workflows w on w.id = r.workflow_id
+        where t.id = any (p_ids) group by r.id, w.id
+    )
+    select t.id, i.id, c.id, p.id, q.id, (g.facts -> 'has_goal')::boolean, jsonb_build_object(
+        'id', t.id, 'repository', i.name, 'status', t.status, 'outcome', t.result -> 'outcome',
+        'host', i.host, 'why_not_needed', case when t.result ->> 'outcome' = 'not_needed'
+            then devart_private.why_not_needed(i.id) end,
+        'pull_request', case when i.is_published
+            then devart_private.pull_request_json(i) end
+    ) || devart_private.judge_view(jsonb_build_object(
+        'id', t.id, 'repository', i.name, 'status', t.status, 'outcome', t.result -> 'outcome',
+        'created_at', t.created_at, 'skip_reason', case
+            when t.result ->> 'outcome' in ('already_open', 'already_merged') then t.last_error end,
+        'is_started', a.is_started, 'needs_approval', t.needs_approval,
+        'can_reopen', case when t.status = 'FAILED' then devart_private.can_reopen(t)
+            else false end,
+        'run', run.facts, 'rule', (
+            select jsonb_build_object('is_assignable', r.assignable)
+            from devart_private.rule_of_issue(i) r
+            where r.id is not null
+                and (i.pull_state = 'open' or g.facts -> 'are_earlier' = 'true')),
+        'stop', case when v_has_stops then devart_private.stops_in_words(
+            devart_private.stops_of_task(case when c.is_open then c.task else t end)) end,
+        'place', case when t.status = 'BLOCKED' and t.template_id is not null
+            then jsonb_build_object('hold', run.hold,
+                'is_known_needed', devart_private.is_known_needed(i.id), 'screening_since', (
+                    select s.created_at from devart.tasks s
+                    where s.id = a.screening_id
+                      and s.status <> all (devart_private.finished_statuses()))) end,
+        'turn', case when c.id is not null then jsonb_build_object(
+            'status', c.status, 'proposal', c.proposal, 'since', c.since) end,
+        'approval', case when q.id is not null then jsonb_build_object(
+            'is_for_budget', q.subject = 'budget', 'since', q.created_at) end,
+        'progress', case when t.status = 'WAITING' and not c.is_open
+            then devart_private.progress_of_assignment(t) end,
+        'instructions', g.facts - 'has_goal' || jsonb_build_object(
+            'is_dry_run', t.payload ? 'dry_run'),
+        'change', p.facts, 'pull_state', i.pull_state, 'pull_size', (
+            select jsonb_build_object('files', r.pull -> 'changed_files',
+                'additions', r.pull -> 'additions', 'deletions', r.pull -> 'deletions')
+            from devart_private.pull_readings r
+            where r.issue_id = i.id and r.pull ? 'additions'
+              and r.last_commit = devart_private.last_published_commit(i.id)),
+        'pull', case when i.pull_state = 'open'
+            then devart_private.pull_in_view(i, run.standing_order) end,
+        'is_branch_gone', i.is_branch_gone, 'obstacle', case when c.proposal = 'publishing' then (
+            select o.obstacle from devart_private.proposals o
+            where o.task_id = c.id and o.state = 'publishing') end,
+        'has_commit', c.id is not null and exists (
+            select from devart_private.coding_turns u
+            join devart_private.proposals o on o.task_id = u.task_id
+            where u.issue_id = i.id and o.commit_id is not null),
+        'is_half_closed', case when i.pull_state = 'closed' then devart_private.is_abandoned(i.id)
+            and (devart_private.last_pull_action(i.id, 'close')).state is distinct from 'done'
+            else false end,
+        'is_named', p_is_named, 'method', p_method))
+    from run cross join unnest(run.task_ids) given (id)
+    join devart.tasks t on t.id = given.id join devart_private.assignments a on a.task_id = t.id
+    join devart_private.coding_conversations i on i.id = a.issue_id
+    left join lateral (
+        select o.id, o as task, o.status, f.is_open, (
+                select l.state from devart_private.proposals l where l.task_id = o.id
+                order by l.created_at desc limit 1) as proposal,
+            coalesce((select w.waiting_since from devart.task_waits w where w.task_id = o.id),
+                o.ready_at) as since
+        from devart_private.coding_turns u join devart.tasks o on o.id = u.task_id,
+            lateral (select o.status <> all (devart_private.finished_statuses())) f (is_open)
+        where u.issue_id = i.id and u.subject is not null
+        order by case when f.is_open then u.created_at end, u.created_at desc
+        limit 1) c on true
+    left join lateral (
+        select o.id, o.subject, o.created_at from devart.approvals o
+        where 'AWAITING_APPROVAL' in (t.status, c.status) and o.subject_id in (t.id, c.id)
+          and o.status = 'PENDING'
+        order by o.created_at desc limit 1) q on true
+    left join lateral (
+        select o.id, jsonb_build_object(
+            'state', o.state, 'verdict', o.judgment -> 'verdict',
+            'is_flaky', o.judgment -> 'is_flaky',
+            'required_goal', case when o.judgment #> '{goal,is_required}' = 'true'
+                then o.judgment #> '{goal,status}' end,
+            'size', case when o.opens_pull_request or o.merge_commit is not null
+                then jsonb_build_object('files', jsonb_array_length(o.diff),
+                    'additions', o.arguments -> 'added_lines',
+                    'deletions', o.arguments -> 'deleted_lines') end) as facts
+        from (select devart_private.shown_proposal(i.id) where c.id is not null offset 0) s (id)
+        join devart_private.proposals o on o.id = s.id where o.judgment is not null) p on true
+    cross join lateral (
+        select case when run.is_revised then devart_private.revised_instructions_in_view(
+                i.id, c.id is not null or a.screening_id is not null)
+            else jsonb_build_object(
+                'has_goal', t.payload ? 'goal', 'has_prompt', t.description is not null,
+                'are_earlier', false, 'has_new_condition', false, 'is_sent_back', false) end
+        offset 0) g (facts);
+end
+$$;
+
+-- Why an action is refused now, or null. The caller has locked the assignment.
+create or replace function devart_private.refusal_of(
+    p_id uuid, p_action text, p_method text default null, p_is_named boolean default false
+)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select v.summary #>> array['actions', p_action, 'refusal']
+    from devart_private.views_of_assignments(array[p_id], p_method, p_is_named) v
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/coding/pull_actions.sql ----
 
 begin;
@@ -66894,109 +67756,87 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.coding_conversations i where i.id = p_action.issue_id
 $$;
 
--- Starts an update, or hands another action to the bridge. Returns why it cannot, or null. p_order
--- has a null id for the caller's own request. The caller has locked the conversation.
+-- Hands an action to the bridge. Returns why it cannot, or null.
+create or replace function devart_private.send_pull_action(
+    p_issue devart_private.coding_conversations, p_id uuid
+)
+returns text language sql
+set search_path = pg_catalog, pg_temp as $$
+    select case when not devart_private.message_about_issue(
+        'github.pull', p_issue, jsonb_build_object('id', p_id)
+    ) then devart_private.why_bridge_is_unavailable(p_issue.host) end
+$$;
+
+-- Ends the actions whose messages are gone, so that they can be asked for again.
+create or replace function devart_private.end_lost_actions(p_issue_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.end_pull_action(
+        a.id, case a.state when 'sent' then 'unknown' else 'refused' end,
+        'Its message to the bridge was deleted or dead-lettered.')
+    from devart_private.pull_actions a
+    where a.issue_id = p_issue_id and a.state in ('queued', 'sent')
+      and not devart_private.is_action_open(a);
+end
+$$;
+
+-- Begins an action that the core has allowed. Returns why it cannot, or null. p_request has the
+-- action, its method, and who asks for it. The caller has locked the conversation.
 create or replace function devart_private.queue_pull_action(
-    p_issue devart_private.coding_conversations, p_action text, p_method text,
-    p_order devart_private.merge_orders
+    p_issue devart_private.coding_conversations, p_request devart_private.pull_actions
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_id constant uuid := devart.uuid_v7();
+    v_pull constant jsonb :=
+        (select r.pull from devart_private.pull_readings r where r.issue_id = p_issue.id);
     v_problem text;
-    v_action devart_private.pull_actions;
 begin
-    if (devart_private.last_pull_action(p_issue.id, p_action)).state in ('queued', 'sent') then
+    perform devart_private.end_lost_actions(p_issue.id);
+    -- A merge that will be refused cannot stand for this one.
+    perform devart_private.end_pull_action(a.id, 'refused', why)
+    from devart_private.last_pull_action(p_issue.id, 'merge') a,
+        coalesce(case when a.state in ('waiting', 'queued')
+            then devart_private.why_request_has_lapsed(a, p_issue) end) why
+    where why is not null;
+    if (devart_private.last_pull_action(p_issue.id, p_request.action)).state
+       in ('waiting', 'queued', 'sent') then
         return null;
-    elsif p_action = 'update' then
-        v_problem := devart_private.start_update(p_issue.id);
-    elsif not devart_private.message_about_issue(
-        'github.pull', p_issue, jsonb_build_object('id', v_id)
-    ) then
-        v_problem := devart_private.why_github_is_unavailable();
+    elsif p_request.action = 'update' then
+        perform devart_private.add_update_turn(p_issue.id);
+    elsif p_request.action <> 'merge' then
+        v_problem := devart_private.send_pull_action(p_issue, v_id);
     end if;
     if v_problem is not null then
         return v_problem;
     end if;
     insert into devart_private.pull_actions as a (
-        id, issue_id, action, state, head, method, requested_by, service_key, order_id)
-    values (
-        v_id, p_issue.id, p_action, case p_action when 'update' then 'done' else 'queued' end,
-        (select r.pull ->> 'head' from devart_private.pull_readings r
-         where r.issue_id = p_issue.id),
-        case p_action when 'merge' then p_method end,
-        coalesce(p_order.ordered_by, devart_private.actor()),
-        case when p_order.id is null then devart_private.my_service_key()
-            else p_order.service_key end,
-        p_order.id)
-    returning a.* into v_action;
-    perform devart_private.audit_pull_action(v_action, 'request');
-    return null;
-end
-$$;
-
--- Why a pull request must not be marked ready or updated, or null.
-create or replace function devart_private.why_left_alone(
-    p_issue devart_private.coding_conversations
-)
-returns text language sql
-set search_path = pg_catalog, pg_temp as $$
-    select case
-        when (devart_private.rule_of_issue(p_issue)).id is null
-            then format('No work rule of this project covers %s.', p_issue.name)
-        when devart_private.has_assignment_ended(p_issue.id)
-            then 'Its assignment was cancelled, or has ended.'
-        else devart_private.why_stopped(p_issue.id) end
-$$;
-
--- Why a user's request is refused, or null.
-create or replace function devart_private.why_action_is_refused(
-    p_issue devart_private.coding_conversations, p_action text, p_method text
-)
-returns text language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_facts constant jsonb := devart_private.pull_state_facts(p_issue);
-    v_step jsonb;
-begin
-    if p_issue.pull_state = 'merged' then
-        return 'Its pull request is merged.';
-    elsif p_action = 'close' then
-        return case when p_issue.pull_state = 'closed'
-                and not devart_private.is_abandoned(p_issue.id) then 'Its pull request is closed.'
-            when devart_private.has_assignment_ended(p_issue.id) and not exists (
-                select from devart_private.commits_of_issue(p_issue.id))
-                and p_issue.pull_number is null
-                then 'It has ended, and has no branch or pull request.'
-            when p_issue.pull_state = 'closed'
-                and (devart_private.last_pull_action(p_issue.id, 'close')).state = 'done'
-                then 'Its pull request is closed.' end;
-    elsif p_issue.pull_state is distinct from 'open' then
-        return 'It has no open pull request.';
-    elsif p_action = 'merge' then
-        v_step := devart_private.merge_step(p_issue, p_method, null, true);
-        return case when v_step ->> 'step' = 'merge' then devart_private.why_stopped(p_issue.id)
-            else v_step ->> 'detail' end;
-    end if;
-    return case
-        when p_action = 'ready' and v_facts #> '{pull,is_draft}' = 'false' then 'It is not a draft.'
-        when p_action = 'update' and 'true' in (v_facts #> '{pull,is_queued}',
-            v_facts -> 'is_merging') then 'It is being merged.'
-        else devart_private.why_left_alone(p_issue) end;
+        id, issue_id, action, state, head, method, requested_by, service_key, order_id, base_key)
+    select v_id, p_issue.id, p_request.action,
+        case p_request.action when 'update' then 'done' when 'merge' then 'waiting'
+            else 'queued' end,
+        v_pull ->> 'head', case when m then p_request.method end, p_request.requested_by,
+        p_request.service_key, p_request.order_id,
+        case when m then devart_private.base_key(p_issue, v_pull ->> 'base') end
+    from coalesce(p_request.action = 'merge') m
+    returning a.* into p_request;
+    perform devart_private.audit_pull_action(p_request, 'request');
+    return case when p_request.action = 'merge' then devart_private.advance_merge(p_issue) end;
 end
 $$;
 
 -- Cancels a conversation's work, and queues the closing of what it has on GitHub.
 create or replace function devart_private.close_conversation(
-    p_issue devart_private.coding_conversations
+    p_issue devart_private.coding_conversations, p_request devart_private.pull_actions
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_problem constant text := case when p_issue.pull_number is not null
+    v_problem constant text := case when p_issue.is_published
         or exists (select from devart_private.commits_of_issue(p_issue.id))
-        then devart_private.queue_pull_action(p_issue, 'close', null, null) end;
+        then devart_private.queue_pull_action(p_issue, p_request) end;
 begin
     if v_problem is null then
         insert into devart_private.abandoned_issues values (p_issue.id) on conflict do nothing;
@@ -67013,16 +67853,20 @@ $$;
 
 -- Returns why the action is refused, or null. A dry run does the same and undoes it.
 create or replace function devart_private.try_pull_action(
-    p_issue devart_private.coding_conversations, p_action text, p_method text, p_is_dry_run boolean
+    p_issue devart_private.coding_conversations, p_request devart_private.pull_actions,
+    p_is_dry_run boolean
 )
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_problem text := devart_private.why_action_is_refused(p_issue, p_action, p_method);
+    v_problem text := devart_private.refusal_of(
+        (devart_private.assignment_of_issue(p_issue.id)).id, p_request.action, p_request.method);
 begin
     if v_problem is null then
-        v_problem := case p_action when 'close' then devart_private.close_conversation(p_issue)
-            else devart_private.queue_pull_action(p_issue, p_action, p_method, null) end;
+        v_problem := case p_request.action
+            when 'close' then devart_private.close_conversation(p_issue, p_request)
+            else coalesce(devart_private.why_stopped(p_issue.id),
+                devart_private.queue_pull_action(p_issue, p_request)) end;
     end if;
     if p_is_dry_run then
         raise sqlstate 'DV0DR';
@@ -67030,6 +67874,33 @@ begin
     return v_problem;
 exception when sqlstate 'DV0DR' then
     return v_problem;
+end
+$$;
+
+-- For maintenance, which has locked the assignment: closes it if its campaign was closed, and lets
+-- its merge go on.
+create or replace function devart_private.advance_requests(p_assignment_id uuid)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_issue devart_private.coding_conversations;
+    v_close devart_private.pull_actions;
+begin
+    select i.* into v_issue from devart_private.assignments a
+    join devart_private.coding_conversations i on i.id = a.issue_id
+    where a.task_id = p_assignment_id;
+    select 'close', a.due_for into v_close.action, v_close.requested_by
+    from devart_private.abandoned_issues a where a.issue_id = v_issue.id and a.due_for is not null
+    for no key update;
+    if found then
+        update devart_private.abandoned_issues a set due_for = null where a.issue_id = v_issue.id;
+        insert into devart_private.pull_actions (
+            id, issue_id, action, state, requested_by, error, finished_at)
+        select devart.uuid_v7(), v_issue.id, 'close', 'refused', v_close.requested_by, why, now()
+        from devart_private.try_pull_action(v_issue, v_close, false) why
+        where why is not null;
+    end if;
+    perform devart_private.advance_merge(v_issue) where v_issue.is_published;
 end
 $$;
 
@@ -67042,6 +67913,8 @@ set search_path = pg_catalog, pg_temp as $$
 #variable_conflict use_variable
 declare
     v_issue devart_private.coding_conversations := devart_private.issue_of_assignment(id);
+    v_request devart_private.pull_actions;
+    v_will_try boolean;
     v_problem text;
 begin
     perform devart_private.require_supervisor('tasks');
@@ -67055,16 +67928,26 @@ begin
             'id', format('No assignment has the id %s.', id), 'P0002');
     end if;
     v_issue := devart_private.lock_conversation(v_issue.id);
-    v_problem := devart_private.try_pull_action(v_issue, action, method, dry_run is true);
+    select action, method, devart_private.actor(), devart_private.my_service_key()
+    into v_request.action, v_request.method, v_request.requested_by, v_request.service_key;
+    v_will_try := case when action = 'merge' and v_issue.pull_state = 'open'
+        then devart_private.merge_step(v_issue, method, null) ->> 'step' = 'start_trial' end;
+    v_problem := devart_private.try_pull_action(v_issue, v_request, dry_run is true);
     -- The refusal may rest on an old reading, for example from before a permission was given.
     update devart_private.pull_readings r set checks_due_at = now()
     where r.issue_id = v_issue.id and v_problem is not null and action = 'merge';
     return jsonb_build_object('accepted', v_problem is null, 'message', coalesce(v_problem, format(
         case action
             when 'ready' then 'devart will mark #%s ready for review.'
-            when 'update' then 'A turn will merge the base into #%s.'
-            when 'merge' then 'devart will merge #%s.'
-            else case when v_issue.pull_number is null then 'devart will cancel the assignment.'
+            when 'update' then case v_issue.host when 'git'
+                then 'A turn will merge the base into its branch.'
+                else 'A turn will merge the base into #%s.' end
+            when 'merge' then case when v_will_try
+                then 'Its base has moved. devart will merge #%s if a runner''s trial passes.'
+                else 'devart will merge #%s.' end
+            else case when not v_issue.is_published then 'devart will cancel the assignment.'
+                when v_issue.host = 'git'
+                    then 'devart will cancel the assignment and delete its branch.'
                 else 'devart will cancel the assignment and close #%s.' end end,
         v_issue.pull_number)));
 end
@@ -67080,6 +67963,21 @@ begin;
 
 create or replace trigger merge_orders_audit after insert or update on devart_private.merge_orders
     for each row execute function devart_private.audit();
+
+create or replace function devart_private.announce_ended_order()
+returns trigger language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.alert('merge_order_ended', 'campaign ' || new.name, jsonb_build_object(
+        'workflow', new.name, 'reason', new.reason, 'message', format(
+            'Campaign %s: The standing order to merge has ended. %s', new.name, new.reason)),
+        new.project_id);
+    return null;
+end
+$$;
+create or replace trigger merge_orders_announce_end after update of reason
+    on devart_private.merge_orders for each row when (old.reason is null and new.reason is not null)
+    execute function devart_private.announce_ended_order();
 
 -- The last order of a conversation's campaign, which may have ended.
 create or replace function devart_private.last_order_for(p_issue_id uuid)
@@ -67173,6 +68071,7 @@ returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_order devart_private.merge_orders := devart_private.last_order_for(p_issue.id);
+    v_request devart_private.pull_actions;
     v_step jsonb;
 begin
     if v_order.id is not null and v_order.ended_at is null
@@ -67186,11 +68085,17 @@ begin
         return 'The standing order to merge has ended. ' || v_order.reason;
     end if;
     v_step := devart_private.merge_step(p_issue, v_order.method, v_order.id);
-    return case v_step ->> 'step'
-        when 'wait' then null
-        when 'never' then v_step ->> 'detail'
-        else coalesce(devart_private.why_stopped(p_issue.id), devart_private.queue_pull_action(
-            p_issue, replace(v_step ->> 'step', 'mark_', ''), v_order.method, v_order)) end;
+    if v_step ->> 'step' = 'wait' or (devart_private.last_pull_action(p_issue.id, 'merge')).state
+       in ('waiting', 'queued', 'sent') and v_step ->> 'step' <> 'never' then
+        return null;
+    elsif v_step ->> 'step' in ('never', 'hold') then
+        return v_step ->> 'detail';
+    end if;
+    select case v_step ->> 'step' when 'mark_ready' then 'ready' when 'update' then 'update'
+            else 'merge' end, v_order.method, v_order.ordered_by, v_order.service_key, v_order.id
+    into v_request.action, v_request.method, v_request.requested_by, v_request.service_key,
+        v_request.order_id;
+    return devart_private.try_pull_action(p_issue, v_request, false);
 end
 $$;
 
@@ -67252,6 +68157,140 @@ $$;
 reset role;
 commit;
 
+-- ---- sql/idempotent/coding/merge_requests.sql ----
+
+begin;
+-- A merge from its request to the bridge. It takes its base, so that devart's merges into one base
+-- go one at a time, and has a trial there if the base has moved since its verdict.
+
+-- Has the bridge read these pull requests soon. One that is locked is being read or changed anyway.
+create or replace function devart_private.schedule_readings(p_conversation_ids uuid[])
+returns void language sql
+set search_path = pg_catalog, pg_temp as $$
+    update devart_private.coding_conversations i set pull_checked_at = null
+    where i.id = any (array(
+        select o.id from devart_private.coding_conversations o
+        where o.id = any (p_conversation_ids) for no key update skip locked))
+$$;
+
+-- Lets others go on after a merge has released its base. If it no longer counts against its
+-- standing order, that can begin further merges.
+create or replace function devart_private.release_merge(p_merge devart_private.pull_actions)
+returns void language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    perform devart_private.schedule_readings(array(
+        select o.issue_id from devart_private.pull_actions o
+        where o.state = 'waiting'
+            and (o.base_key = p_merge.base_key or o.order_id = p_merge.order_id)
+    ) || array(
+        select i.id from devart_private.merge_orders o,
+            devart_private.conversations_named(o.project_id, o.name) i
+        join devart_private.pull_readings r on r.issue_id = i.id
+        where o.id = p_merge.order_id and not p_merge.is_watched
+          and i.pull_state = 'open' and r.state = 'ready' and r.order_problem is not null
+        order by r.read_at limit 50));
+end
+$$;
+
+-- Like a screening, a trial has no subject, so it is no part of the conversation.
+create or replace function devart_private.start_trial(p_conversation_id uuid, p_head text)
+returns uuid language sql
+set search_path = pg_catalog, pg_temp as $$
+    select devart_private.add_issue_turn(jsonb_build_object(
+        'issue_id', p_conversation_id, 'kind', 'trial', 'checked_commit', p_head,
+        'message', 'Merge the base branch, and run the tests and the goal. Nothing is published.'))
+$$;
+
+-- Why the author of a request can no longer have it carried out, or null.
+create or replace function devart_private.why_request_has_lapsed(
+    p_action devart_private.pull_actions, p_issue devart_private.coding_conversations
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+begin
+    -- The end of an order waits for this transaction, or precedes it.
+    perform from devart_private.merge_orders o
+    where o.id = p_action.order_id and o.ended_at is null for share;
+    return case
+        when not found and p_action.order_id is not null then 'The standing order has ended.'
+        when not devart_private.is_still_supervisor(
+            p_issue.project_id, p_action.requested_by, p_action.service_key)
+            then 'The user who asked for it is no longer a supervisor.'
+        when p_issue.pull_state is distinct from 'open' then 'The pull request is not open.' end;
+end
+$$;
+
+-- The core's merge::Step for an open merge, which is for one head.
+create or replace function devart_private.step_of_merge(
+    p_merge devart_private.pull_actions, p_conversation devart_private.coding_conversations
+)
+returns jsonb language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select case
+        when s ->> 'step' in ('wait', 'never') then s
+        when s ->> 'step' in ('mark_ready', 'update') then jsonb_build_object(
+            'step', 'wait', 'detail', 'It is a draft, or needs an update.')
+        when not exists (
+            select from devart_private.pull_readings r
+            where r.issue_id = p_conversation.id and r.pull ->> 'head' = p_merge.head
+        ) then jsonb_build_object('step', 'wait', 'detail', 'Its branch has a newer commit.')
+        else s end
+    from devart_private.merge_step(p_conversation, p_merge.method, p_merge.order_id) s
+$$;
+
+-- Takes the next step of a conversation's waiting merge, if it has one. Returns why that is
+-- refused, or null. The caller has locked the conversation.
+create or replace function devart_private.advance_merge(
+    p_conversation devart_private.coding_conversations
+)
+returns text language plpgsql
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_merge devart_private.pull_actions;
+    v_step jsonb;
+    v_problem text;
+begin
+    select a.* into v_merge from devart_private.pull_actions a
+    where a.issue_id = p_conversation.id and a.action = 'merge' and a.state = 'waiting';
+    if not found then
+        return null;
+    end if;
+    -- The standing order would otherwise start the same trial again at once.
+    update devart_private.pull_actions a set is_attempted = true from devart.tasks t
+    where a.id = v_merge.id and t.id = a.trial_id and t.status = 'CANCELLED'
+    returning concat('Its trial was cancelled. ', t.last_error) into v_problem;
+    v_problem :=
+        coalesce(devart_private.why_request_has_lapsed(v_merge, p_conversation), v_problem);
+    if v_problem is null and not (
+        devart_private.try_lock(hashtextextended(concat('devart base ', v_merge.base_key), 0))
+        and devart_private.try_lock(hashtextextended(
+            concat('devart merges ', coalesce(v_merge.order_id, v_merge.id)), 0))
+    ) then
+        perform devart_private.schedule_readings(array[p_conversation.id]);
+        return null;
+    elsif v_problem is null then
+        v_step := devart_private.step_of_merge(v_merge, p_conversation);
+        v_problem := case v_step ->> 'step'
+            when 'merge' then devart_private.send_pull_action(p_conversation, v_merge.id)
+            when 'wait' then v_step ->> 'detail' when 'never' then v_step ->> 'detail' end;
+    end if;
+    if v_problem is not null then
+        perform devart_private.end_pull_action(v_merge.id, 'refused', v_problem);
+    elsif v_step ->> 'step' = 'merge' then
+        update devart_private.pull_actions a set state = 'queued', held_at = clock_timestamp()
+        where a.id = v_merge.id;
+    elsif v_step ->> 'step' = 'start_trial' then
+        v_merge.trial_id := devart_private.start_trial(p_conversation.id, v_merge.head);
+        update devart_private.pull_actions a
+        set trial_id = v_merge.trial_id, held_at = clock_timestamp() where a.id = v_merge.id;
+    end if;
+    return v_problem;
+end
+$$;
+reset role;
+commit;
+
 -- ---- sql/idempotent/coding/pull_action_delivery.sql ----
 
 begin;
@@ -67276,6 +68315,9 @@ begin
         finished_at = clock_timestamp()
     where c.id = v_action.call_id and c.outcome in ('running', 'unknown');
     perform devart_private.release_counts(v_action.call_id) where p_state = 'refused';
+    perform devart_private.cancel_turns(array[v_action.trial_id], 'Its merge was given up.')
+    where v_action.trial_id is not null;
+    perform devart_private.release_merge(v_action) where v_action.held_at is not null;
     perform devart_private.audit_pull_action(v_action, case p_state when 'done' then v_action.action
         when 'enqueued' then 'enqueue' else 'fail' end, v_action.error);
 end
@@ -67294,7 +68336,8 @@ set search_path = pg_catalog, pg_temp as $$
         'is_resumed', a.action = 'close' and not devart_private.is_abandoned(i.id),
         'awaits_publication', exists (
             select from devart_private.commits_of_issue(i.id) c join devart_private.outbox o
-                on o.topic = 'github.publish' and o.payload ->> 'id' = c.id::text
+                on o.topic in ('github.publish', 'git.publish')
+                    and o.payload ->> 'id' = c.id::text
             where a.action = 'close' and o.buried_at is null))
     from devart_private.pull_actions a
     join devart_private.coding_conversations i on i.id = a.issue_id
@@ -67310,6 +68353,7 @@ returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
     v_task constant devart.tasks := devart_private.assignment_of_issue(p_issue.id);
+    v_facts constant jsonb := devart_private.merge_facts(p_issue, null, null);
     v_call devart.tool_calls;
     v_verdicts jsonb;
 begin
@@ -67323,12 +68367,13 @@ begin
     v_call.had_untrusted_input := true;
     v_call.arguments := jsonb_build_object(
         'repository', p_issue.name, 'pull_number', p_issue.pull_number, 'branch', p_issue.branch,
-        'base', devart_private.pull_state_facts(p_issue) -> 'base', 'commit', p_action.head,
+        'base', v_facts #> '{state,base}', 'commit', p_action.head,
         'method', p_action.method, 'by_order', p_action.order_id is not null,
-        'verified', devart_private.change_to_merge(p_issue) ->> 'verdict' = 'verified',
+        'verified', coalesce(v_facts #>> '{change,redone,verdict}',
+            v_facts #>> '{change,published,verdict}') = 'verified',
         'paths', array(
             select distinct f ->> 'path'
-            from devart_private.proposals p, jsonb_array_elements(p.diff) f
+            from devart_private.proposals p, jsonb_array_elements(p.files) f
             where p.id = any (devart_private.proposals_up_to(p_issue.id, p_action.head))
             order by 1))::text;
     v_call.digest := devart_private.tool_digest(v_call);
@@ -67351,28 +68396,8 @@ begin
 end
 $$;
 
--- Why the author of a request can no longer have it carried out, or null.
-create or replace function devart_private.why_request_has_lapsed(
-    p_action devart_private.pull_actions, p_issue devart_private.coding_conversations
-)
-returns text language plpgsql
-set search_path = pg_catalog, pg_temp as $$
-begin
-    -- The end of an order waits for this transaction, or precedes it.
-    perform from devart_private.merge_orders o
-    where o.id = p_action.order_id and o.ended_at is null for share;
-    return case
-        when not found and p_action.order_id is not null then 'The standing order has ended.'
-        when not devart_private.is_still_supervisor(
-            p_issue.project_id, p_action.requested_by, p_action.service_key)
-            then 'The user who asked for it is no longer a supervisor.'
-        when p_issue.pull_state is distinct from 'open' then 'The pull request is not open.'
-        else devart_private.why_left_alone(p_issue) end;
-end
-$$;
-
 -- Called right before a request to mark ready or to merge, with what GitHub has just said. Returns
--- the head and the method to send, or null if the action has ended instead.
+-- the head and the method to send, or null if the action has ended or waits again.
 create or replace function devart_private.begin_pull_action(id uuid, facts jsonb, checks jsonb)
 returns jsonb language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -67390,24 +68415,33 @@ begin
         return null;
     end if;
     -- The repository may have moved to where another rule applies.
-    v_issue.name := facts ->> 'repository';
+    update devart_private.coding_conversations i set name = facts ->> 'repository'
+    where i.id = v_issue.id returning i.* into v_issue;
     v_problem := case when facts ->> 'state' <> 'open' then 'The pull request is not open.'
-        else devart_private.why_request_has_lapsed(v_action, v_issue) end;
-    if v_problem is null and v_action.action = 'merge' then
-        perform devart_private.store_pull_facts(v_issue.id, facts);
+        else coalesce(devart_private.why_request_has_lapsed(v_action, v_issue),
+            devart_private.why_stopped(v_issue.id)) end;
+    perform devart_private.store_pull_facts(v_issue.id, facts) where v_problem is null;
+    if v_problem is null and v_action.action = 'ready' then
+        v_problem := devart_private.refusal_of(
+            (devart_private.assignment_of_issue(v_issue.id)).id, 'ready');
+    elsif v_problem is null then
         perform devart_private.store_pull_checks(v_issue.id, checks);
-        v_step := devart_private.merge_step(v_issue, v_action.method, v_action.order_id, true);
+        v_step := devart_private.step_of_merge(v_action, v_issue);
         v_problem := case
             when facts ->> 'merge_state' = 'UNKNOWN'
                 then 'GitHub is still computing whether it can be merged.'
-            when v_step ->> 'step' <> 'merge' then coalesce(
-                v_step ->> 'detail', 'It is a draft, or needs an update.')
-            when facts ->> 'head' is distinct from v_action.head
-                then 'Its branch has a newer commit.' end;
+            when v_step ->> 'step' <> 'merge'
+                then coalesce(v_step ->> 'detail', 'Its base has moved.') end;
         v_action.method := v_step ->> 'detail';
     end if;
+    if v_step ->> 'step' in ('start_trial', 'hold') and v_action.state = 'queued' then
+        update devart_private.pull_actions a set state = 'waiting' where a.id = id;
+        perform devart_private.advance_merge(v_issue);
+        return null;
+    end if;
+    -- Only this reading has the methods that the base's rulesets allow.
     update devart_private.pull_actions a set is_attempted = true
-    where a.id = id and v_problem is null;
+    where a.id = id and (v_problem is null or v_step ->> 'step' = 'never');
     if v_problem is null and v_action.action = 'merge' and v_action.call_id is null then
         v_problem := devart_private.call_merge_change(v_action, v_issue);
     end if;
@@ -67417,7 +68451,10 @@ begin
         return null;
     end if;
     update devart_private.pull_actions a
-    set state = 'sent', method = v_action.method, is_watched = a.action = 'merge' where a.id = id;
+    set state = 'sent', method = v_action.method, is_watched = a.action = 'merge',
+        held_at = case when a.action = 'merge' then clock_timestamp() end,
+        base_commit = facts ->> 'base_head'
+    where a.id = id;
     return jsonb_build_object('head', v_action.head, 'method', v_action.method);
 end
 $$;
@@ -67447,7 +68484,8 @@ begin
         pull_state = coalesce(i.pull_state, case when pull_number is not null then 'open' end)
     where i.id = v_issue.id;
     perform devart_private.set_pull_state(v_issue.id, 'closed', null)
-    where v_action.action = 'close' and outcome = 'done' and pull_number is not null
+    where v_action.action = 'close' and outcome = 'done'
+      and (pull_number is not null or v_issue.host = 'git' and v_issue.is_published)
       and v_issue.pull_state is distinct from 'merged';
     update devart_private.pull_actions a set is_attempted = true where a.id = id;
     perform devart_private.end_pull_action(id, case
@@ -67495,7 +68533,8 @@ begin
         checks = case when v_is_same_head then r.checks end,
         announced = case when v_is_same_head then r.announced
             else jsonb_path_query_array(r.announced, '$[*] ? (@ starts with "review ")') end,
-        checks_due_at = case when r.pull = excluded.pull then r.checks_due_at else now() end,
+        checks_due_at = case when r.pull - 'base_head' = excluded.pull - 'base_head'
+            then r.checks_due_at else now() end,
         quiet_since = case when v_is_same_head
             and (r.pull -> 'is_draft', r.pull -> 'ready_at', r.pull -> 'base')
                 = (p_pull -> 'is_draft', p_pull -> 'ready_at', p_pull -> 'base')
@@ -67544,10 +68583,14 @@ create or replace function devart_private.follow_pull_reading(
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_problem constant text := devart_private.advance_merge_order(p_issue);
-    v_state constant text :=
-        devart_private.judge_pull(devart_private.pull_state_facts(p_issue)) ->> 'state';
+    v_problem text;
+    v_state text;
 begin
+    perform devart_private.end_lost_actions(p_issue.id);
+    perform devart_private.advance_merge(p_issue);
+    v_problem := devart_private.advance_merge_order(p_issue);
+    v_state :=
+        devart_private.judge_pull(devart_private.merge_facts(p_issue, null, null)) ->> 'state';
     update devart_private.pull_readings r
     set order_problem = v_problem, state = v_state,
         state_since = case when r.state = v_state then r.state_since else now() end
@@ -67618,7 +68661,8 @@ begin
 end
 $$;
 
--- A failure on the base ends the standing order. Its checks get as long to start as any others.
+-- A failure on the base ends the standing order, and a pass lets it widen. The checks get as long
+-- to start as any others.
 create or replace function devart_private.follow_base_checks(
     p_issue devart_private.coding_conversations, p_commit text, p_checks jsonb
 )
@@ -67631,14 +68675,20 @@ declare
         when p_checks ->> 'problem' is not null
         then format('The base''s checks cannot be read after the merge of %s#%s.',
             p_issue.name, p_issue.pull_number) end;
+    v_merge devart_private.pull_actions;
 begin
-    update devart_private.pull_actions a set is_watched = false
+    update devart_private.pull_actions a
+    set is_watched = false, is_confirmed = v_problem is null and p_checks -> 'failed' = '[]'
     where a.issue_id = p_issue.id and a.is_watched and a.merge_commit = p_commit
+      -- A fast check can pass before the others have started.
       and (v_problem is not null
-          or p_checks -> 'running' = '[]' and a.finished_at < now() - interval '5 minutes');
+          or p_checks -> 'running' = '[]' and a.finished_at <= now() - interval '5 minutes')
+    returning a.* into v_merge;
     if found and v_problem is not null then
         perform devart_private.end_merge_order(o.project_id, o.name, v_problem)
         from devart_private.last_order_for(p_issue.id) o;
+    elsif found then
+        perform devart_private.release_merge(v_merge);
     end if;
 end
 $$;
@@ -67664,6 +68714,132 @@ begin
         from jsonb_array_elements(checks -> 'failures') f;
         perform devart_private.follow_pull_reading(v_issue);
     end if;
+end
+$$;
+reset role;
+commit;
+
+-- ---- sql/idempotent/coding/git_branches.sql ----
+
+begin;
+-- On the host `git`, devart's branch stands for the pull request. The bridge looks at it at
+-- intervals, because nothing announces a merge.
+
+-- For the bridge: why an approved change cannot be published yet.
+create or replace function devart_private.note_obstacle(id uuid, obstacle text)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+begin
+    perform devart_private.lock_proposal(id);
+    update devart_private.proposals p set obstacle = left(obstacle, 1000)
+    where p.id = id and p.obstacle is distinct from obstacle;
+end
+$$;
+
+-- The last head of a conversation's branch that devart knows.
+create or replace function devart_private.known_head(p_conversation_id uuid)
+returns text language sql stable
+set search_path = pg_catalog, pg_temp as $$
+    select coalesce((
+        select r.pull ->> 'head' from devart_private.pull_readings r
+        where r.issue_id = p_conversation_id and r.last_commit = c), c)
+    from devart_private.last_published_commit(p_conversation_id) c
+$$;
+
+-- For the bridge: the branches that it has not looked at for this many seconds. A remote takes 24
+-- times as long. One that is gone may yet be merged, so it is included for 30 days, and after the
+-- first day 30 times less often.
+create or replace function devart_private.branches_to_check(seconds float8, max_rows int)
+returns setof jsonb language sql security definer
+set search_path = pg_catalog, pg_temp as $$
+    with due as (
+        update devart_private.coding_conversations i set pull_checked_at = now()
+        where i.id = any (array(
+            select o.id from devart_private.coding_conversations o
+            join devart_private.git_repositories g on g.id::text = o.repository
+            where o.host = 'git' and o.pull_state in ('open', 'closed') and (o.pull_state = 'open'
+                or o.is_branch_gone and o.pull_closed_at > now() - interval '30 days')
+              and coalesce(o.pull_checked_at, '-infinity') <= now() - make_interval(secs => seconds
+                  * case when g.location ^@ '/' then 1 else 24 end
+                  * case when o.pull_closed_at < now() - interval '1 day' then 30 else 1 end)
+            order by o.pull_checked_at nulls first limit max_rows
+            for no key update of o skip locked))
+        returning i.*
+    )
+    select jsonb_build_object(
+        'id', i.id, 'source', devart_private.git_source_of(i.repository), 'branch', i.branch,
+        'base', i.base, 'start', c.parent, 'head', devart_private.known_head(i.id),
+        'seen', i.seen_heads)
+    from due i, lateral (
+        select m.parent from devart_private.commits_of_issue(i.id) m
+        where m.state = 'published' order by m.created_at limit 1) c
+$$;
+
+-- For the bridge. head is the one that branches_to_check has named. facts has a state: open,
+-- merged, gone, or unreadable with a problem.
+create or replace function devart_private.report_branch(id uuid, head text, facts jsonb)
+returns void language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_conversation devart_private.coding_conversations := devart_private.lock_conversation(id);
+    v_state constant text := case facts ->> 'state' when 'gone' then 'closed'
+        else nullif(facts ->> 'state', 'unreadable') end;
+begin
+    -- devart may have published, or a user may have closed it, since the bridge looked.
+    if (v_conversation.host = 'git' and devart_private.known_head(id) = head
+        and (v_conversation.pull_state = 'open' or v_conversation.is_branch_gone)) is not true
+       or (devart_private.last_pull_action(id, 'close')).state in ('queued', 'sent')
+    then
+        return;
+    end if;
+    update devart_private.coding_conversations i
+    set seen_heads = facts -> 'seen', branch_problem = left(facts ->> 'problem', 2000),
+        is_branch_gone = coalesce(v_state = 'closed', i.is_branch_gone)
+    where i.id = id;
+    perform devart_private.set_pull_state(id, v_state, null)
+    where v_state <> v_conversation.pull_state;
+    if v_state = 'open' then
+        perform devart_private.store_pull_facts(id, (facts -> 'pull') || '{"is_draft": false,
+            "is_queued": false, "reviewers": [], "objectors": [], "methods": []}');
+        select i.* into v_conversation from devart_private.coding_conversations i where i.id = id;
+        perform devart_private.follow_pull_reading(v_conversation);
+    end if;
+end
+$$;
+
+-- Takes a user's word that an assignment's branch was merged or declined. devart cannot find a
+-- merge whose change was edited. Errors: P0002, 22023 outcome, 55000, 42501.
+create or replace function devart.settle_assignment(id uuid, outcome text)
+returns jsonb language plpgsql security definer
+set search_path = pg_catalog, pg_temp as $$
+#variable_conflict use_variable
+declare
+    v_conversation devart_private.coding_conversations := devart_private.issue_of_assignment(id);
+begin
+    perform devart_private.require_supervisor('tasks');
+    if (outcome in ('merged', 'declined')) is not true then
+        perform devart_private.refuse_argument('outcome', 'must be merged or declined');
+    elsif v_conversation.id is null or not devart_private.in_project(v_conversation.project_id) then
+        perform devart_private.refuse_argument(
+            'id', format('No assignment has the id %s.', id), 'P0002');
+    end if;
+    v_conversation := devart_private.lock_conversation(v_conversation.id);
+    if v_conversation.host <> 'git'
+       or (v_conversation.pull_state = 'open' or v_conversation.is_branch_gone) is not true then
+        perform devart_private.refuse_argument('id', 'Only an assignment on the host git can be '
+            'settled, while it is on its branch or that branch is gone.', '55000');
+    end if;
+    update devart_private.coding_conversations i set is_branch_gone = false, branch_problem = null
+    where i.id = v_conversation.id;
+    perform devart_private.set_pull_state(
+        v_conversation.id, case outcome when 'merged' then 'merged' else 'closed' end, null);
+    insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
+    values (devart_private.actor(), 'settle', 'assignments', id::text,
+        jsonb_build_object('name', v_conversation.name, 'outcome', outcome),
+        v_conversation.project_id);
+    return devart.assignment(id);
 end
 $$;
 reset role;
@@ -67695,7 +68871,11 @@ create or replace function devart_private.command_to_allow_assignments(
 )
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select concat('devart github rules set ',
+    select concat(
+        case when exists (
+            select from devart_private.git_repositories g where lower(g.name) = lower(p_repository)
+        ) or p_repository ^@ 'local/' then 'devart repo rules set '
+            else 'devart github rules set ' end,
         devart_private.shell_word(coalesce(p_rule.repository, p_repository)), ' --event work',
         (select string_agg(' --capability ' || devart_private.shell_word(c), '')
          from unnest(coalesce(p_rule.required_capabilities, '{coding}')) c),
@@ -67727,7 +68907,10 @@ declare
     v_rule constant devart.github_rules :=
         case when v_any_rule.project_id = v_project_id then v_any_rule end;
     v_bridge constant devart_private.github_bridge :=
-        (select b from devart_private.github_bridge b);
+        (select b from devart_private.github_bridge b where not exists (
+            select from devart_private.git_repositories g where lower(g.name) = lower(repository)));
+    v_git constant devart_private.git_repositories :=
+        (select g from devart_private.git_repositories g where lower(g.name) = lower(repository));
     v_add_token constant text :=
         devart_private.command_to_restart('GITHUB_BRIDGE_TOKEN=YOUR_TOKEN');
     v_in_project constant text := (
@@ -67762,9 +68945,18 @@ begin
         (not v_rule.assignable, 'rule', true,
             format('The work rule for %s does not allow assignments.', v_rule.repository),
             devart_private.command_to_allow_assignments(repository, v_rule)),
-        (not devart_private.setting('outbox_topics') ? 'github.checkout', 'bridge', true,
-            'The GitHub bridge has never run. Give it a token, and start it.',
+        (v_git.id is null and repository ilike 'local/%' and not exists (
+                select from devart_private.listed_repositories h where h.name ilike 'local/%'
+                  and h.host = 'github'), 'bridge', true,
+            format('No folder was added as %s.', repository), 'devart repo add FOLDER'),
+        (v_git.id is null and not devart_private.setting('outbox_topics') ? 'github.checkout',
+            'bridge', true, 'The GitHub bridge has never run. Give it a token, and start it.',
             v_add_token),
+        (v_rule.id is not null and v_git.id is not null
+            and (v_git.problem is not null or v_git.base is null), 'bridge', true,
+            coalesce(v_git.problem, 'The git bridge has not checked the repository yet.'),
+            format('devart repo add %s --name %s',
+                devart_private.shell_word(v_git.location), v_git.name)),
         (changes_workflows and v_rule.assignable and not v_rule.allows_workflows, 'workflows', true,
             format('The work names .github/workflows, which the work rule for %s does not allow '
                 'changing.', v_rule.repository),
@@ -67790,7 +68982,9 @@ begin
                 when v_model.provider in ('openai', 'anthropic')
                     then upper(v_model.provider) || '_API_KEY=YOUR_KEY'
                 else 'GATEWAY_PROVIDER_' || upper(v_model.provider) || '_URL=YOUR_URL' end)),
-        (v_runners = '{}', 'runner', false,
+        (v_needs = '{devart-assign}', 'runner', false,
+            'In this folder, only devart assign runs the turns.', 'devart assign --resume ID'),
+        (v_runners = '{}' and v_needs <> '{devart-assign}', 'runner', false,
             format('No runner with the capabilities %s is online.', array_to_string(v_needs, ', ')),
             concat('devart agent run',
                 (select string_agg(' --capability ' || devart_private.shell_word(c), '')
@@ -67820,29 +69014,6 @@ commit;
 
 begin;
 -- An assignment as users see it.
-
--- Why the newest assignment of a conversation takes no message, or null if it does.
-create or replace function devart_private.why_not_continued(p_task devart.tasks)
-returns text language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select case
-        when i.pull_state = 'merged' then 'Its pull request was merged. Make a new assignment.'
-        when p_task.payload ? 'dry_run' then 'A dry run has no agent. Make a new assignment.'
-        when p_task.result ->> 'outcome' = 'not_needed'
-            then 'Its goal already passes. Make a new assignment.'
-        when p_task.result ->> 'outcome' = 'already_open' then p_task.last_error
-        when p_task.status in ('CANCELLED', 'SKIPPED')
-            or p_task.status = 'FAILED' and not devart_private.can_reopen(p_task)
-            then format(
-                'The assignment has ended. Retry it first: devart task retry %s', p_task.id)
-        when i.pull_state = 'closed' then 'Its pull request was closed.'
-        when p_task.status not in ('DONE', 'FAILED')
-            and (p_task.status <> 'WAITING' or not a.is_started)
-            then format('The assignment has not started. To see why: devart why %s', p_task.id) end
-    from devart_private.assignments a
-    join devart_private.coding_conversations i on i.id = a.issue_id
-    where a.task_id = p_task.id
-$$;
 
 -- The agent's last words in a turn that is DONE or has proposed a change.
 create or replace function devart_private.reply_of_turn(p_task devart.tasks)
@@ -67904,22 +69075,15 @@ begin
     end if;
     v_turns := devart_private.turns_of_assignment(id, v_issue.id);
     return (
-        select jsonb_build_object(
-            'id', id, 'title', v_task.title, 'prompt', coalesce(
+        select v.summary || jsonb_build_object(
+            'title', v_task.title, 'prompt', coalesce(
                 case when v_told ? 'revised' then v_told ->> 'prompt' end, v_task.description,
                 v_task.title),
-            'repository', v_issue.name, 'base', v_issue.base, 'branch', v_issue.branch,
-            'status', v_task.status, 'state', e.state,
-            'waiting', devart_private.wait_of_assignment(v_task, v_issue, c.id, e.state),
-            'why_not_needed', case when e.state = 'not_needed'
-                then devart_private.why_not_needed(v_issue.id) end,
-            'has_earlier_instructions', devart_private.has_earlier_instructions(v_issue.id),
-            'outcome', v_task.result -> 'outcome',
+            'base', v_issue.base, 'branch', v_issue.branch,
             'error', case when v_task.status not in ('FAILED', 'CANCELLED', 'SKIPPED') then null
                 when strpos(v_task.last_error, devart_private.withheld_mark()) > 0
                     then coalesce(v_turns #>> '{-1,error}', v_task.last_error)
                 else v_task.last_error end,
-            'needs_attention', case when s ->> 'step' = 'needs_attention' then s -> 'detail' end,
             'has_environment', v_told ? 'environment', 'goal', v_told -> 'goal',
             'dry_run', v_task.payload ? 'dry_run', 'run_id', v_task.workflow_run_id,
             'campaign', (
@@ -67933,15 +69097,10 @@ begin
                 select coalesce(sum((u -> 'cost_usd')::numeric), 0)
                 from jsonb_array_elements(v_turns) u),
             'created_at', v_task.created_at, 'finished_at', v_task.finished_at,
-            'pull_request', devart_private.pull_request_json(v_issue),
             'gets_webhooks', devart_private.gets_webhooks(v_issue),
-            'can_continue', n.id is null and devart_private.why_not_continued(v_task) is null,
+            'can_continue', n.id is null and v.summary #>> '{actions,message,refusal}' is null,
             'next_id', n.id, 'turns', v_turns)
-        from devart_private.step_of_assignment(v_task) s
-        left join devart_private.current_turn_of_issue(v_issue.id) c on true
-        cross join devart_private.state_of_issue(
-            v_issue.pull_state, c.status, (devart_private.last_proposal(c.id)).state, v_task
-        ) e (state)
+        from devart_private.views_of_assignments(array[id]) v
         left join lateral (
             select a.task_id from devart_private.assignments a
             where a.issue_id = v_issue.id and a.task_id > id order by a.task_id limit 1) n (id)
@@ -68170,9 +69329,7 @@ begin
     -- Another message may have added it while this one waited for the lock.
     select t.* into v_task from devart.tasks t where t.id = v_task.id for no key update;
     perform devart_private.refuse_argument('id', w, '55000')
-    from coalesce(
-        devart_private.why_not_continued(v_task), devart_private.why_no_model(v_issue.id)) w
-    where w is not null;
+    from devart_private.refusal_of(v_task.id, 'message') w where w is not null;
     perform devart_private.require_active_project(v_task.project_id);
     perform devart_private.require_assignable(v_issue.name);
     if v_task.status = 'DONE' then
@@ -68205,9 +69362,9 @@ create or replace function devart_private.repositories_like(p_patterns jsonb)
 returns table (id bigint) language sql stable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select g.id from jsonb_array_elements_text(p_patterns) p
-    join devart_private.github_repositories g on lower(g.name) = lower(p)
+    join devart_private.listed_repositories g on lower(g.name) = lower(p)
     union
-    select g.id from devart_private.github_repositories g
+    select g.id from devart_private.listed_repositories g
     where lower(g.name) like any (array(
         select devart_private.star_to_like(lower(p))
         from jsonb_array_elements_text(p_patterns) p where strpos(p, '*') > 0))
@@ -68252,7 +69409,7 @@ set search_path = pg_catalog, pg_temp as $$
         select e from jsonb_array_elements_text(nullif(p_selection -> 'except', 'null')) e
         where strpos(e, '*') = 0 and not case
             when devart_private.knows_repository(p_project_id, e) then exists (
-                select from devart_private.github_repositories g where lower(g.name) = lower(e)
+                select from devart_private.listed_repositories g where lower(g.name) = lower(e)
                 union all
                 select from devart_private.former_repository_names f where f.name = lower(e))
             else devart_private.knows_repository(p_project_id, split_part(e, '/', 1) || '/*') end)
@@ -68268,9 +69425,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_unknown constant text[] := devart_private.unknown_exceptions(p_selection, p_project_id);
 begin
-    if v_unknown <> '{}' and exists (
+    if v_unknown <> '{}' and (exists (
         select from devart_private.github_bridge b where b.repositories_listed_at is not null
-    ) then
+    ) or exists (select from devart_private.git_repositories)) then
         perform devart_private.refuse_argument(p_field, format(
             'The list `except` names %s, which the GitHub bridge has never listed under a work '
             'rule of this project. Correct or remove the name. For a repository that does not '
@@ -68292,7 +69449,7 @@ set search_path = pg_catalog, pg_temp as $$
             select distinct lower(split_part(p, '/', 1))
             from jsonb_array_elements_text(p_selection -> 'match') p) o (owner)
         where not exists (
-            select from devart_private.github_repositories g
+            select from devart_private.listed_repositories g
             where lower(g.name) ^@ (o.owner || '/')
               and devart_private.knows_repository(p_project_id, g.name)))
 $$;
@@ -68310,7 +69467,7 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = on set enable_hashjoi
 begin
     if not exists (
         select from devart_private.github_bridge b where b.repositories_listed_at is not null
-    ) then
+    ) and not exists (select from devart_private.git_repositories) then
         perform devart_private.refuse_argument('repositories', 'The GitHub bridge has not listed '
             'the repositories yet. To see whether it runs: devart status', '55000');
     end if;
@@ -68332,14 +69489,14 @@ begin
         when g.is_archived then 'archived'
         when g.is_fork then 'fork'
         when g.is_read_only then 'read_only' end
-    from chosen c join devart_private.github_repositories g on g.id = c.id,
+    from chosen c join devart_private.listed_repositories g on g.id = c.id,
         devart_private.rule_of_repository(g.name, 'work') r
     where (p_sees_all or r.project_id = p_project_id)
       and (p_selection ->> 'topic' is null or lower(p_selection ->> 'topic') = any (g.topics))
     union all
     select n.written, null from named n
     where not exists (
-            select from devart_private.github_repositories g
+            select from devart_private.listed_repositories g
             where lower(g.name) = n.name
               and (p_sees_all or devart_private.knows_repository(p_project_id, g.name)))
       and n.name not in (select lower(e) from jsonb_array_elements_text(p_selection -> 'except') e);
@@ -68384,7 +69541,7 @@ begin
                 'pull_request', devart_private.pull_request_json(i)) order by t.id) as list
             from devart_private.assignments a join devart.tasks t on t.id = a.task_id
             join devart_private.coding_conversations i on i.id = a.issue_id
-            left join devart_private.github_repositories g on g.id::text = i.repository
+            left join devart_private.listed_repositories g on g.id::text = i.repository
             where i.project_id = v_project_id and not t.payload ? 'dry_run'
               and (t.status <> all (devart_private.finished_statuses()) or i.pull_state = 'open')
             group by 1
@@ -68400,7 +69557,8 @@ begin
             'unknown_except', devart_private.unknown_exceptions(v_selection, v_viewer),
             'warning', devart_private.sso_problem(v_viewer, v_selection),
             'is_refreshing', v_is_refreshing,
-            'listed_at', (select b.repositories_listed_at from devart_private.github_bridge b))
+            'listed_at', coalesce(
+                (select b.repositories_listed_at from devart_private.github_bridge b), now()))
         from devart_private.selected_repositories(
             v_project_id, v_selection, p_sees_all => v_viewer is null) s
         left join open_work o on o.name = lower(s.name));
@@ -68412,7 +69570,7 @@ commit;
 -- ---- sql/idempotent/coding/assignment_waits.sql ----
 
 begin;
--- What an open assignment waits for, on whom, and since when.
+-- What the open assignments of a project wait for.
 
 -- Why the campaign of an assignment gives out no more places, or null.
 create or replace function devart_private.why_held_back(p_task devart.tasks)
@@ -68421,65 +69579,6 @@ set search_path = pg_catalog, pg_temp as $$
     select devart_private.why_campaign_holds(w.project_id, w.name)
     from devart.workflow_runs r join devart.workflows w on w.id = r.workflow_id
     where r.id = p_task.workflow_run_id
-$$;
-
-create or replace function devart_private.wait_json(
-    p_state text, p_reason text, p_waits_for text, p_since timestamptz
-)
-returns jsonb language sql stable
-set search_path = pg_catalog, pg_temp as $$
-    select jsonb_build_object(
-        'state', p_state, 'reason', p_reason, 'waits_for', p_waits_for, 'since', p_since)
-$$;
-
--- Refines p_state, the result of state_of_issue, in the form of pull_status. p_turn_id is the
--- current turn. Null while an agent works, and after the end.
-create or replace function devart_private.wait_of_assignment(
-    p_task devart.tasks, p_issue devart_private.coding_conversations, p_turn_id uuid, p_state text
-)
-returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-declare
-    v_status jsonb;
-begin
-    if p_task.status = 'BLOCKED' and p_task.template_id is not null then
-        return coalesce((
-            select devart_private.wait_json(
-                'screening', 'It checks whether the change is needed.', 'a runner', t.created_at)
-            from devart_private.assignments a join devart.tasks t on t.id = a.screening_id
-            where a.task_id = p_task.id and t.status <> all (devart_private.finished_statuses())
-        ), devart_private.wait_json('waiting',
-            case when devart_private.is_known_needed(p_issue.id) then 'The change is needed.' end,
-            'a place under --max-open', p_task.created_at));
-    elsif p_state = 'in_review' or p_state = 'failed' and p_issue.pull_state = 'open'
-        and p_task.status = 'WAITING'
-    then
-        v_status := devart_private.pull_status(p_issue);
-        return v_status || jsonb_strip_nulls(jsonb_build_object(
-            'state', case v_status ->> 'state' when 'unread' then 'in_review' end,
-            'waits_for', case v_status ->> 'waits_for' when 'update' then 'an update'
-                when 'merge' then 'a merge' end));
-    elsif p_state = 'needs_approval' then
-        return (
-            select devart_private.wait_json(
-                case a.subject when 'budget' then 'needs_budget' else 'needs_approval' end, null,
-                case a.subject when 'budget' then 'more budget' else 'an approver' end,
-                a.created_at)
-            from devart.approvals a
-            where a.subject_id in (p_task.id, p_turn_id) and a.status = 'PENDING'
-            order by a.created_at desc limit 1);
-    elsif p_state = 'working'
-        and (devart_private.last_proposal(p_turn_id)).state = 'publishing'
-    then
-        return devart_private.wait_json('publishing', null, 'devart''s pacing',
-            (select w.waiting_since from devart.task_waits w where w.task_id = p_turn_id));
-    elsif p_state = 'queued' then
-        return (
-            select devart_private.wait_json('queued', null, 'a runner', t.ready_at)
-            from devart.tasks t where t.id = p_turn_id and t.status = 'TODO');
-    end if;
-    return null;
-end
 $$;
 
 -- The open pull requests of the current project's assignments on which no agent works, those that
@@ -68500,20 +69599,19 @@ begin
         return;
     end if;
     return query
-    select a.id, w.name, i.name, i.pull_number, i.pull_url, s ->> 'state', s ->> 'reason',
+    select v.id, w.name, i.name, i.pull_number, i.pull_url, s ->> 'state', s ->> 'reason',
         s ->> 'waits_for', (s ->> 'since')::timestamptz
-    from (
-        select o from devart_private.coding_conversations o
+    from devart_private.views_of_assignments(array(
+        select a.id
+        from devart_private.coding_conversations o, devart_private.assignment_of_issue(o.id) a
         where o.number is null and o.pull_state = 'open' and o.project_id = v_project_id
-          and not exists (select from devart_private.open_turns(o.id))
-        offset 0) p (issue)
-    cross join lateral (select (p.issue).*) i
-    cross join devart_private.assignment_of_issue(i.id) a
-    cross join devart_private.wait_of_assignment(a, p.issue, null, 'in_review') s
-    left join devart.workflow_runs r on r.id = a.workflow_run_id
+          and a.status = 'WAITING' and not exists (select from devart_private.open_turns(o.id)))) v
+    join devart.tasks t on t.id = v.id
+    join devart_private.coding_conversations i on i.id = v.issue_id
+    cross join coalesce(v.summary -> 'waiting') s
+    left join devart.workflow_runs r on r.id = t.workflow_run_id
     left join devart.workflows w on w.id = r.workflow_id
-    where a.status = 'WAITING' and s is not null
-    order by 9, a.id limit max_rows;
+    order by 9, v.id limit max_rows;
 end
 $$;
 reset role;
@@ -68529,15 +69627,15 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'since', coalesce((s ->> 'since')::timestamptz, p_task.ready_at),
-        'movers', coalesce(devart_private.movers('task', c.turns), '[]')
-            || case when c.turns is not null then '[]'
-                when s ->> 'state' in ('checks_running', 'in_merge_queue', 'merging')
-                    then '[{"kind": "time"}]'
-                else '[{"kind": "people"}]' end::jsonb,
-        'why', case when c.turns is not null then 'Waiting for its turn to finish.'
-            when s is not null then concat_ws(' ',
-                format('Pull request #%s: %s.', i.pull_number, replace(s ->> 'state', '_', ' ')),
+        'movers', case when c.turns is not null then devart_private.movers('task', c.turns)
+            when v.summary ->> 'mover' = 'user' or s is null then '[{"kind": "people"}]'
+            else '[{"kind": "time"}]' end,
+        'why', case when s is not null then concat_ws(' ',
+                format('%s: %s.',
+                    devart_private.name_of_pull(devart_private.issue_of_assignment(p_task.id)),
+                    replace(s ->> 'state', '_', ' ')),
                 rtrim(s ->> 'reason', '.') || '.', 'It waits for ' || (s ->> 'waits_for') || '.')
+            when c.turns is not null then 'Waiting for its turn to finish.'
             else format('Waiting for a merge of its pull request, or for a message: '
                 'devart assign --continue %s MESSAGE', p_task.id) end)
     from (
@@ -68546,9 +69644,9 @@ set search_path = pg_catalog, pg_temp as $$
               where o.parent_task_id = p_task.id
                 and o.status <> all (devart_private.finished_statuses())
               order by o.id limit 10) t) c (turns)
-    cross join devart_private.issue_of_assignment(p_task.id) i
-    left join devart_private.wait_of_assignment(p_task, i, null, 'in_review') s
-        on c.turns is null and s ->> 'state' <> 'in_review'
+    cross join devart_private.views_of_assignments(array[p_task.id]) v
+    left join coalesce(v.summary -> 'waiting') s
+        on v.summary ->> 'state' in ('in_review', 'failed') and s ->> 'state' <> 'in_review'
 $$;
 
 -- Explains why a task is not done, to any caller who can see it. The result has these fields:
@@ -68891,8 +69989,9 @@ set search_path = pg_catalog, pg_temp as $$
             else format('%s of %s assignments failed', c.failed, p_node.items) end
     from (
         select count(*) filter (where t.status = 'FAILED')::int as failed,
-            count(*) filter (where t.result ->> 'outcome' in ('merged', 'not_needed'))::int
-                as merged,
+            count(*) filter (
+                where t.result ->> 'outcome' in ('merged', 'already_merged', 'not_needed')
+            )::int as merged,
             min(t.last_error) as error
         from devart_private.tasks_of_node(p_node) t) c
 $$;
@@ -69140,46 +70239,22 @@ commit;
 begin;
 -- A campaign as users see it: one row for each assignment.
 
--- The last proposal of a conversation. Null if it has no diff, or a later turn has taken it over.
-create or replace function devart_private.shown_proposal(p_issue_id uuid)
-returns uuid language plpgsql stable
-set search_path = pg_catalog, pg_temp as $$
-begin
-    return (
-        select case when p.diff is not null and p.state not in ('returned', 'outdated', 'withdrawn')
-            then p.id end
-        from devart_private.coding_turns u join devart_private.proposals p on p.task_id = u.task_id
-        where u.issue_id = p_issue_id and u.subject is not null
-        order by p.created_at desc limit 1);
-end
-$$;
-
--- The columns for shown_proposal.
-create or replace function devart_private.proposal_in_campaign(p_issue_id uuid)
+-- The columns for the proposal that a row shows.
+create or replace function devart_private.columns_of_proposal(p_it devart_private.proposals)
 returns jsonb language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_id constant uuid := devart_private.shown_proposal(p_issue_id);
+    v constant jsonb := p_it.judgment;
 begin
-    if v_id is null then
-        return null;
-    end if;
-    return (
-        select jsonb_strip_nulls(jsonb_build_object(
-            'proposal_id', p.id, 'verification', v -> 'status', 'goal', v #> '{goal,status}',
-            'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',
-            'tests', v -> 'tests', 'is_flaky', v -> 'is_flaky', 'made_by', p.made_by,
-            'verdict', v -> 'verdict', 'edited_tests', jsonb_array_length(v -> 'edited_tests'),
-            'changes_workflows', devart_private.changes_workflows(p.id),
-            'files', jsonb_array_length(p.diff), 'additions', p.arguments -> 'added_lines',
-            'deletions', p.arguments -> 'deleted_lines', 'has_waiting_diff', p.state = 'pending',
-            'has_preview', p.state = 'previewed',
-            'approval_id', case when p.state = 'pending' then p.approval_id end,
-            'turn_id', case when p.state = 'pending' then p.task_id end,
-            'same_change', case when p.state in ('pending', 'previewed')
-                then devart_private.digest_of_change(p, v) end))
-        from devart_private.proposals p, devart_private.verdict_of_proposal(p.id) v
-        where p.id = v_id);
+    return jsonb_strip_nulls(jsonb_build_object(
+        'proposal_id', p_it.id, 'verification', v -> 'status', 'goal', v #> '{goal,status}',
+        'is_verified', v -> 'is_verified', 'has_no_new_failures', v -> 'has_no_new_failures',
+        'tests', v -> 'tests', 'is_flaky', v -> 'is_flaky', 'made_by', p_it.made_by,
+        'edited_tests', jsonb_array_length(v -> 'edited_tests'),
+        'changes_workflows', devart_private.changes_workflows(p_it.id),
+        'has_waiting_diff', p_it.state = 'pending', 'has_preview', p_it.state = 'previewed',
+        'same_change', case when p_it.state in ('pending', 'previewed')
+            then devart_private.digest_of_change(p_it, v) end));
 end
 $$;
 
@@ -69199,68 +70274,6 @@ begin
 end
 $$;
 
--- The functions that it calls are in PL/pgSQL, since Postgres plans an SQL function at each call.
--- Their plans must use indexes, because a session keeps those that it made for small tables.
-create or replace function devart_private.row_of_campaign(p_task devart.tasks)
-returns jsonb language plpgsql stable
-set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan
-set enable_seqscan = off set enable_hashjoin = off set enable_mergejoin = off set jit = off
-set max_parallel_workers_per_gather = 0 as $$
-declare
-    v_issue devart_private.coding_conversations;
-    v_turn record;
-    v_step jsonb;
-    v_state text;
-begin
-    select i.* into v_issue from devart_private.assignments a
-    join devart_private.coding_conversations i on i.id = a.issue_id where a.task_id = p_task.id;
-    select c.id, c.status, t.last_error, u.goal_on_base,
-        (devart_private.last_proposal(c.id)).state into v_turn
-    from devart_private.current_turn_of_issue(v_issue.id) c
-    join devart_private.coding_turns u on u.task_id = c.id join devart.tasks t on t.id = c.id;
-    if p_task.status = 'WAITING' and v_turn.status = any (devart_private.finished_statuses()) then
-        v_step := devart_private.step_of_assignment(p_task);
-    end if;
-    v_state :=
-        devart_private.state_of_issue(v_issue.pull_state, v_turn.status, v_turn.state, p_task);
-    return jsonb_build_object(
-        'id', p_task.id, 'run_id', p_task.workflow_run_id, 'repository', v_issue.name,
-        'status', p_task.status, 'state', v_state,
-        'waiting', devart_private.wait_of_assignment(p_task, v_issue, v_turn.id, v_state),
-        'why_not_needed', case when v_state = 'not_needed'
-            then devart_private.why_not_needed(v_issue.id) end,
-        'has_earlier_instructions', devart_private.has_earlier_instructions(v_issue.id),
-        'outcome', p_task.result -> 'outcome',
-        'error', case when p_task.status in ('FAILED', 'CANCELLED', 'SKIPPED')
-            then devart_private.error_in_campaign(p_task.last_error, coalesce(v_turn.id, (
-                select a.screening_id from devart_private.assignments a
-                where a.task_id = p_task.id)))
-            when v_state = 'failed' and v_step ->> 'step' = 'needs_attention'
-                then devart_private.error_in_campaign(v_turn.last_error, v_turn.id) end,
-        'needs_attention', case when v_step ->> 'step' = 'needs_attention'
-            then v_step -> 'detail' end,
-        'goal', case when not devart_private.instructions_of(v_issue.id, null) ? 'goal' then null
-            when v_state = 'needed' then 'failed'
-            when v_state <> 'not_needed' then coalesce(v_turn.goal_on_base, 'not_run')
-            -- Retention can delete the turn of a finished assignment.
-            when not exists (
-                select from devart_private.coding_turns u
-                where u.issue_id = v_issue.id and u.ruled_out_by = 'only_if') then 'met'
-            else 'not_run' end,
-        'verification', null, 'is_flaky', false, 'edited_tests', 0, 'is_verified', false,
-        'has_no_new_failures', false, 'tests', null, 'made_by', null, 'changes_workflows', false,
-        'has_preview', false, 'verdict', null,
-        'files', null, 'additions', null, 'deletions', null,
-        'pull_request', devart_private.pull_request_json(v_issue), 'turn_id', v_turn.id,
-        'proposal_id', null, 'has_waiting_diff', false, 'same_change', null,
-        'approval_id', case when 'AWAITING_APPROVAL' in (p_task.status, v_turn.status) then (
-            select a.id from devart.approvals a
-            where a.subject_id in (p_task.id, v_turn.id) and a.status = 'PENDING'
-            order by a.created_at desc limit 1) end
-    ) || coalesce(devart_private.proposal_in_campaign(v_issue.id), '{}');
-end
-$$;
-
 -- The rows of these assignments, in the order of the task templates and then of the repositories.
 create or replace function devart_private.rows_of_campaign(p_task_ids uuid[])
 returns jsonb language plpgsql stable
@@ -69273,18 +70286,42 @@ begin
         devart.run_costs(r.workflow_run_id) c
     where c.parent_task_id is null and c.total_usd <> 0;
     return (
-        select coalesce(jsonb_agg(r || jsonb_build_object(
-            'key', k.key, 'cost_usd', coalesce(v_costs -> t.id::text, '0'),
-            'waits_for_budget', a.subject is not distinct from 'budget',
-            'has_voted', exists (
-                select from devart.approval_votes v
-                where v.approval_id = a.id and v.voter = (select devart.my_user_id()))
-        ) order by k.position, case when k.assign ->> 'repositories' is not null
-            then lower(r ->> 'repository') end collate "C", t.id), '[]')
-        from unnest(p_task_ids) g (id) join devart.tasks t on t.id = g.id
-        join devart.task_templates k on k.id = t.template_id
-        cross join lateral devart_private.row_of_campaign(t) r
-        left join devart.approvals a on a.id = (r ->> 'approval_id')::uuid);
+        select coalesce(jsonb_agg(v.summary || jsonb_build_object(
+            'run_id', t.workflow_run_id, 'key', k.key,
+            'cost_usd', coalesce(v_costs -> t.id::text, '0'), 'turn_id', v.turn_id,
+            'error', case when t.status in ('FAILED', 'CANCELLED', 'SKIPPED')
+                    then devart_private.error_in_campaign(t.last_error, coalesce(v.turn_id, (
+                        select a.screening_id from devart_private.assignments a
+                        where a.task_id = t.id)))
+                when v.summary @> '{"state": "failed", "shown_state": "needs_attention"}'
+                    then devart_private.error_in_campaign(
+                        (select o.last_error from devart.tasks o where o.id = v.turn_id), v.turn_id)
+                end,
+            'goal', case when not v.has_goal then null
+                when v.summary ->> 'state' = 'needed' then 'failed'
+                when v.summary ->> 'state' <> 'not_needed' then coalesce((
+                    select u.goal_on_base from devart_private.coding_turns u
+                    where u.task_id = v.turn_id), 'not_run')
+                -- Retention can delete the turn of a finished assignment.
+                when not exists (
+                    select from devart_private.coding_turns u
+                    where u.issue_id = v.issue_id and u.ruled_out_by = 'only_if') then 'met'
+                else 'not_run' end,
+            'verification', null, 'is_flaky', false, 'edited_tests', 0, 'is_verified', false,
+            'has_no_new_failures', false, 'tests', null, 'made_by', null,
+            'changes_workflows', false, 'has_preview', false, 'proposal_id', null,
+            'has_waiting_diff', false, 'same_change', null, 'approval_id', v.approval_id,
+            'waits_for_budget', v.summary ->> 'shown_state' = 'needs_budget',
+            'has_voted', v.approval_id is not null and exists (
+                select from devart.approval_votes o
+                where o.approval_id = v.approval_id and o.voter = (select devart.my_user_id()))
+        ) || coalesce((
+            select devart_private.columns_of_proposal(p) from devart_private.proposals p
+            where p.id = v.proposal_id), '{}')
+        order by k.position, case when k.assign ->> 'repositories' is not null
+            then lower(v.summary ->> 'repository') end collate "C", t.id), '[]')
+        from devart_private.views_of_assignments(p_task_ids) v join devart.tasks t on t.id = v.id
+        join devart.task_templates k on k.id = t.template_id);
 end
 $$;
 
@@ -69380,8 +70417,8 @@ commit;
 -- ---- sql/idempotent/workflows/campaign_closing.sql ----
 
 begin;
--- Closes a campaign. Its pull requests are then closed one by one (coding/pull_actions.sql), each
--- in a transaction of its own.
+-- Closes a campaign. Maintenance then closes its pull requests one by one, as it gets their locks
+-- (coding/pull_actions.sql).
 
 -- Errors: P0002, 42501.
 create or replace function devart.close_campaign(name text)
@@ -69406,9 +70443,17 @@ begin
         v_runs := v_runs
             + devart_private.end_run(v_run_id, 'CANCELLED', 'its campaign was closed')::int;
     end loop;
-    insert into devart_private.abandoned_issues
-    select i.id from devart_private.conversations_named(v_project_id, name) i
-    where coalesce(i.pull_state, 'open') = 'open' order by i.id on conflict do nothing;
+    with due as (
+        insert into devart_private.abandoned_issues (issue_id, due_for)
+        select i.id, devart_private.actor()
+        from devart_private.conversations_named(v_project_id, name) i
+        where coalesce(i.pull_state, 'open') = 'open'
+           or i.pull_state = 'closed' and devart_private.is_abandoned(i.id)
+        order by i.id
+        on conflict (issue_id) do update set due_for = excluded.due_for returning issue_id
+    )
+    insert into devart_private.changed_assignments
+    select a.task_id from due d join devart_private.assignments a on a.issue_id = d.issue_id;
     insert into devart.audit_log (actor, action, table_name, row_id, after, project_id)
     values (devart_private.actor(), 'close', 'campaigns', name, jsonb_build_object('name', name),
         v_project_id);
@@ -69454,8 +70499,9 @@ end
 $$;
 
 -- One assignment for each key: the one that holds it, as in taken_key, or else the newest that was
--- not skipped. A dry run has no keys, and neither has a repository that the bridge does not list.
--- Such an assignment stands for its repository until a later one does.
+-- not skipped. A repository that the bridge does not list has no key, and its assignment stands for
+-- it until a later one does. A dry run has no keys either. Its result stays until there is a newer
+-- one, or until other instructions are being tried.
 create or replace function devart_private.assignments_of_runs(p_run_ids uuid[])
 returns uuid[] language sql stable
 set search_path = pg_catalog, pg_temp set jit = off as $$
@@ -69465,10 +70511,11 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
             t.status = 'SKIPPED' and not exists (
                 select from devart_private.coding_turns u
                 where u.issue_id = i.id and u.subject is not null) as is_skipped,
-            lead(t.id) over (
-                partition by k.key, lower(i.name), i.base, t.payload ? 'dry_run',
-                    case when k.assign -> 'has_variable_prompt' = 'true' then t.description end
-                order by t.id) is null as is_last
+            t.status in ('DONE', 'FAILED') as has_result,
+            case when t.payload ? 'dry_run' then md5(t.payload::text) end as dry_run,
+            jsonb_build_array(k.key, lower(i.name), i.base, t.payload ? 'dry_run',
+                case when k.assign -> 'has_variable_prompt' = 'true' then t.description end
+            )::text collate "C" as place
         from devart.tasks t join devart.task_templates k on k.id = t.template_id
         join devart_private.assignments a on a.task_id = t.id
         join devart_private.coding_conversations i on i.id = a.issue_id
@@ -69478,7 +70525,16 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         select distinct on (c.key) c.id from candidate c where c.key is not null
         order by c.key, c.has_open_pull desc, c.is_open desc, c.is_open and c.is_started desc,
             case when c.is_open then c.id end, c.is_skipped, c.id desc
-    ) || array(select c.id from candidate c where c.key is null and (c.is_last or c.is_open))
+    ) || array(
+        select c.id from (
+            select o.*, lead(o.id) over (partition by o.place order by o.id) is null as is_last
+            from candidate o where o.dry_run is null) c
+        where c.key is null and (c.is_last or c.is_open)
+    ) || array(
+        select distinct on (c.place) c.id from (
+            select o.*, bool_or(o.has_result) over (partition by o.place, o.dry_run) as is_known
+            from candidate o where o.dry_run is not null) c
+        order by c.place, c.has_result or c.is_open and not c.is_known desc, c.id desc)
 $$;
 
 -- The run that stands for a campaign: the oldest that is open, or else the newest.
@@ -69976,21 +71032,23 @@ begin;
 -- For the bridge: stores how it is connected, and returns its progress in the delivery log. A null
 -- is_polling or polled_until keeps the stored one.
 create or replace function devart_private.report_github_bridge(
-    credential text, is_demo boolean, is_polling boolean, polled_until timestamptz
+    credential text, is_demo boolean, is_polling boolean, polled_until timestamptz,
+    host text default null
 )
 returns devart_private.github_bridge language sql security definer
 set search_path = pg_catalog, pg_temp as $$
     insert into devart_private.github_bridge as b (
-        credential, is_demo, is_polling, polling_since, polled_until)
+        credential, is_demo, is_polling, polling_since, polled_until, host)
     values (
         credential, is_demo, is_polling is true,
         -- GitHub's times can be whole seconds.
-        case when is_polling then date_trunc('second', now()) end, polled_until)
+        case when is_polling then date_trunc('second', now()) end, polled_until, host)
     on conflict (is_only) do update
     set credential = excluded.credential, is_demo = excluded.is_demo, seen_at = now(),
         is_polling = excluded.credential = 'app'
             and coalesce(report_github_bridge.is_polling, b.is_polling),
         polling_since = coalesce(b.polling_since, excluded.polling_since),
+        host = coalesce(excluded.host, b.host),
         polled_until = coalesce(excluded.polled_until, b.polled_until)
     returning b.*
 $$;
@@ -76655,7 +77713,7 @@ begin
     where o.ended_at is null;
     update devart_private.pull_actions a
     set state = 'unknown', error = 'The database was restored.', finished_at = now()
-    where a.action = 'merge' and a.state in ('queued', 'sent');
+    where a.action = 'merge' and a.state in ('waiting', 'queued', 'sent');
     -- A run's pause covers its tasks. Every claim searches the pauses, so they should be few.
     insert into devart.stops (scope, scope_id, project_id, reason, stopped_by)
     select p.scope::devart.stop_scope, p.id, p.project_id, devart_private.restore_reason(),
@@ -77347,6 +78405,12 @@ select jsonb '{
       "type": "object", "additionalProperties": false, "properties": {
         "budget": {"$ref": "#/definitions/budget"}, "limits": {"$ref": "#/definitions/limits"},
         "shared_with": {"$ref": "#/definitions/shared_with"}}}},
+    "repositories": {"type": "object",
+        "description": "Folders and remotes. Each key is OWNER/NAME.",
+      "additionalProperties": {
+        "type": "object", "additionalProperties": false, "required": ["location"], "properties": {
+          "location": {"type": "string"}, "base": {"type": "string"},
+          "push_options": {"type": "array", "items": {"type": "string"}}}}},
     "projects": {"type": "object", "additionalProperties": {"$ref": "#/definitions/project"}}},
   "definitions": {
     "usd": {"type": "number", "minimum": 0, "exclusiveMaximum": 1000000000000},
@@ -77579,7 +78643,8 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.config_members(p_config) m, devart_private.config_kind(m.path) k (kind)
     where k.kind = any (case cardinality(m.path) % 2
         when 0
-        then '{settings,projects,models,deployments,groups,tool_rules,policies,webhooks}'::text[]
+        then '{settings,projects,models,deployments,groups,tool_rules,policies,webhooks,
+            repositories}'::text[]
         else '{prompt_role,archived,budget,budget_defaults,limits,retention,fallback,shared_with}'
     end)
 $$;
@@ -77595,6 +78660,7 @@ begin
     return case devart_private.config_kind(p_path)
         when 'prompt_role' then '"viewer"'
         when 'archived' then 'false'
+        when 'repositories' then '{"push_options": []}'
         when 'models' then jsonb_build_object('upstream', p_path[2])
         when 'deployments' then '{"weight": 1}'
         when 'budget' then '{"period": "none", "time_zone": "UTC", "hard_limit": true,
@@ -77767,6 +78833,10 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         union all
         select array['settings', d.key], devart_private.setting(d.key)
         from devart_private.config_settings() d
+        union all
+        select array['repositories', g.name], jsonb_build_object(
+            'location', g.location, 'base', g.base, 'push_options', g.push_options)
+        from devart_private.git_repositories g
         union all
         select u.path, devart_private.config_of_model(m)
         from subject u join devart.models m on m.id = u.id
@@ -78351,6 +79421,11 @@ begin
         perform devart.delete_policy(v_name);
     when v_kind = 'policies' then
         perform devart.set_policy(v_name, p_new);
+    when v_kind = 'repositories' and p_new is null then
+        perform devart.remove_repository(v_name);
+    when v_kind = 'repositories' then
+        perform devart.add_repository(p_new ->> 'location', v_name, p_new ->> 'base',
+            array(select jsonb_array_elements_text(p_new -> 'push_options')));
     when v_kind = 'webhooks' then
         perform devart_private.put_config_webhook(v_name, p_old, p_new);
     when v_kind = 'budget_defaults' then
@@ -78448,7 +79523,8 @@ declare
         from devart_private.config_plan(v_before, p_entries, p_prune, null) c);
     v_after jsonb;
 begin
-    perform devart_private.put_config_entries(p_entries, p_prune, '{projects,settings}');
+    perform devart_private.put_config_entries(p_entries, p_prune,
+        '{projects,settings,repositories}');
     perform devart_private.put_config_entries(
         p_entries, p_prune, '{archived,prompt_role,retention,groups,tool_rules,policies,webhooks}');
     perform devart_private.lock_config_money(
@@ -80383,7 +81459,18 @@ comment on function devart.order_merges is
     'Returns the order, and the pull requests that it will never merge.';
 comment on function devart.close_campaign is
     'Ends a campaign''s standing order, pauses its schedules and cancels its runs. '
-    'act_on_assignment then closes each pull request.';
+    'devart then closes its pull requests.';
+comment on function devart.settle_assignment is
+    'Records that an assignment''s branch on the host git was merged or declined, where devart '
+    'cannot find that out. Returns the assignment.';
+comment on function devart.list_repositories is
+    'Lists the repositories on GitHub, and the folders and remotes that were added.';
+comment on function devart.add_repository is
+    'Adds or changes a folder or a remote, and has the git bridge check it. Returns its name.';
+comment on function devart.remove_repository is
+    'Removes a folder or a remote that has no open assignments. Its branches stay.';
+comment on function devart.repository_at is
+    'Returns the name of the repository at a folder or a remote''s URL, or null.';
 comment on column devart.github_rules.mergeable is
     'For work, whether the project''s supervisors may merge the pull requests of assignments.';
 comment on column devart.github_rules.allows_workflows is
@@ -81061,6 +82148,20 @@ grant execute on function
     devart_private.pull_action_for_bridge, devart_private.begin_pull_action,
     devart_private.finish_pull_action
     to devart_bridge_github;
+
+-- The git bridge answers through the same functions, and follows branches instead of pull requests.
+grant execute on function
+    devart.list_repositories, devart.add_repository, devart.remove_repository, devart.repository_at,
+    devart.settle_assignment
+    to authenticated;
+grant execute on function
+    devart_private.set_turn_commit, devart_private.git_source, devart_private.proposal_for_bridge,
+    devart_private.store_proposal_diff, devart_private.keep_proposal_commit,
+    devart_private.finish_proposal, devart_private.abandon_proposal,
+    devart_private.confirm_repository, devart_private.pull_action_for_bridge,
+    devart_private.finish_pull_action, devart_private.report_git_repository,
+    devart_private.note_obstacle, devart_private.branches_to_check, devart_private.report_branch
+    to devart_bridge_git;
 reset role;
 commit;
 

@@ -32,6 +32,9 @@ scrape_configs:
       - targets: ["127.0.0.1:8102"]
         labels:
           part: notify
+      - targets: ["127.0.0.1:8103"]
+        labels:
+          part: git
       - targets: ["127.0.0.1:8098"]
         labels:
           part: sandboxes

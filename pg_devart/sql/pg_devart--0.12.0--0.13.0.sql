@@ -58,3 +58,10 @@ CREATE  FUNCTION devart_private."judge_view"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'judge_view_wrapper';
+
+CREATE  FUNCTION devart_private."read_location"(
+	"location" TEXT /* & str */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'read_location_wrapper';

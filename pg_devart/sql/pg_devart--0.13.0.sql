@@ -811,6 +811,13 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'precondition_problem_wrapper';
 
+CREATE  FUNCTION devart_private."read_location"(
+	"location" TEXT /* & str */
+) RETURNS jsonb /* Result < RawJsonb, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'read_location_wrapper';
+
 CREATE  FUNCTION devart_private."require_same_by_now"(
 	"question" TEXT, /* Option < & str > */
 	"first" uuid DEFAULT NULL, /* Option < Uuid > */

@@ -1,6 +1,7 @@
 //! The decisions about assignments and proposals, for `sql/idempotent/coding/`.
 
 use devart_core::coding::check::Check;
+use devart_core::coding::location::Location;
 use devart_core::coding::state::Conversation;
 use devart_core::coding::{assignment, goal, instructions, merge, turn_report, verification, view};
 use pgrx::pg_sys::panic::ErrorReport;
@@ -83,6 +84,13 @@ mod devart_private {
     #[pg_extern(immutable, parallel_safe)]
     fn judge_merge(facts: RawJsonb) -> Result<RawJsonb, ErrorReport> {
         Ok(RawJsonb::of(&json!(merge::decide(&read("facts", &facts)?))))
+    }
+
+    /// Returns the default `name` and the `key` of a repository's location. Errors: 22023.
+    #[pg_extern(immutable, parallel_safe)]
+    fn read_location(location: &str) -> Result<RawJsonb, ErrorReport> {
+        let it = Location::parse(location).map_err(|it| Error::invalid("location", it))?;
+        Ok(RawJsonb::of(&json!({"name": it.name(), "key": it.key()})))
     }
 
     /// Compares two `check::Check`.

@@ -60,6 +60,8 @@ fn the_document_describes_every_endpoint_of_this_version() {
         ("/api/issues", "get"),
         ("/api/issues/totals", "get"),
         ("/api/assignments", "post"),
+        ("/api/repositories", "get post delete"),
+        ("/api/repositories/at", "get"),
         ("/api/repositories/match", "post"),
         ("/api/workflow-runs/{id}/campaign", "get"),
         ("/api/assignments/problems", "get"),

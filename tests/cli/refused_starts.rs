@@ -20,7 +20,7 @@ const NO_CLUSTER: &str = concat!(
 
 /// Each of our programs, with the setting of its database, whose login it has there, and what it
 /// cannot do without else.
-const PROGRAMS: [(&str, &str, &str, Settings); 10] = [
+const PROGRAMS: [(&str, &str, &str, Settings); 11] = [
     (
         "devart-gateway",
         "GATEWAY_DATABASE_URL",
@@ -50,6 +50,7 @@ const PROGRAMS: [(&str, &str, &str, Settings); 10] = [
     ),
     ("devart-telegram", "BRIDGE_DATABASE_URL", "telegram", &[]),
     ("devart-github", "BRIDGE_DATABASE_URL", "github", &[]),
+    ("devart-git", "BRIDGE_DATABASE_URL", "git", &[]),
     ("devart-notify", "BRIDGE_DATABASE_URL", "notify", &[]),
     ("devart-openai", "BRIDGE_DATABASE_URL", "openai", &[]),
     (

@@ -97,7 +97,9 @@ const EXCEPTIONS: &[(&str, &str, &str)] = &[
          devart.fork_task devart.update_schedule devart.update_task
          devart.assign devart.continue_assignment devart.assignment_problems
          devart.match_repositories devart.revise_campaign devart.redo_assignment
-         devart.act_on_assignment devart.close_campaign devart.order_merges",
+         devart.act_on_assignment devart.close_campaign devart.order_merges
+         devart.settle_assignment devart.list_repositories devart.repository_at
+         devart.add_repository devart.remove_repository",
         "refuses who may not manage work, and writes a history that nobody may write by hand",
     ),
     (

@@ -175,6 +175,7 @@ pub async fn set_logins(url: &str) -> Result<()> {
         (bridge_login("telegram"), BRIDGE_PASSWORD),
         (bridge_login("openai"), BRIDGE_PASSWORD),
         (bridge_login("github"), BRIDGE_PASSWORD),
+        (bridge_login("git"), BRIDGE_PASSWORD),
         (bridge_login("notify"), BRIDGE_PASSWORD),
         (bridge_login("kubernetes"), BRIDGE_PASSWORD),
         ("devart_grafana".to_owned(), GRAFANA_PASSWORD),

@@ -62,3 +62,12 @@ pub async fn deliver_event(
     })
     .await
 }
+
+/// Returns the id of a new assignment that waits on its branch in a folder.
+pub async fn on_branch(owner: &sqlx::PgPool) -> sqlx::Result<String> {
+    sqlx::raw_sql(include_str!("on_branch.sql"))
+        .execute(owner)
+        .await?;
+    let newest = "select max(id::text) from devart.tasks where kind = 'assignment'";
+    sqlx::query_scalar(newest).fetch_one(owner).await
+}

@@ -49,8 +49,14 @@ def routes(programs: Path) -> Iterator[Entry]:
             for parameter in operation.get("parameters", []):
                 if parameter.get("in") == "query":
                     yield route, f"{method} {parameter['name']}"
-    for name, schema in document["components"]["schemas"].items():
-        for part in [schema, *schema.get("allOf", [])]:
+    schemas = document["components"]["schemas"]
+    for name, schema in schemas.items():
+        parts = [schema]
+        while parts:
+            part = parts.pop()
+            parts.extend(part.get("allOf", []))
+            if "$ref" in part:
+                parts.append(schemas[part["$ref"].rpartition("/")[2]])
             for field in part.get("properties", {}):
                 yield f"schema {name}", field
 

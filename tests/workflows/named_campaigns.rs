@@ -357,7 +357,7 @@ async fn an_agents_later_commit_does_not_stand_for_a_script_that_has_not_run() -
     )
     .await?;
     it.sql(&start(
-        "select devart.message_assignment(id, 'Fix the typo') from devart.tasks
+        "select devart.continue_assignment(id, 'Fix the typo') from devart.tasks
          where kind = 'assignment'",
     ))
     .await?;

@@ -1375,6 +1375,11 @@ export interface components {
             agent: string;
             /** @description Whether a runner has declined the turn with the cause `needs_agent`. */
             awaits_agent: boolean;
+            /**
+             * @description Whether to verify and propose even without a change, so that the pull request's head gets a
+             *     verdict under revised instructions.
+             */
+            checks_head: boolean;
             /** @description For a runner with `no_agent`: whether another is online that may have a coding agent. */
             has_other_agent: boolean;
             /** @description Whether a runner has reported them. */

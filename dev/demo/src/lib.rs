@@ -124,7 +124,7 @@ Try this first:
 
   1. Open {} and log in as above. The inbox has {waiting}.
   2. Write an agent of your own in ten minutes: docs/guides/first-agent.md
-  3. Or have a coding agent change your repository: docs/guides/assignments.md
+  3. Or have a coding agent change your repository: docs/guides/first-diff.md
 
 `make demo` runs the demo again and prints every step.",
         installation.get("API_URL")?

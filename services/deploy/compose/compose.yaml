@@ -90,6 +90,7 @@ services:
       DEVART_PASSWORD_BRIDGE_RABBITMQ: ${DEVART_PASSWORD_BRIDGE_RABBITMQ:?run ./generate-secrets first}
       DEVART_PASSWORD_BRIDGE_TELEGRAM: ${DEVART_PASSWORD_BRIDGE_TELEGRAM:?run ./generate-secrets first}
       DEVART_PASSWORD_BRIDGE_GITHUB: ${DEVART_PASSWORD_BRIDGE_GITHUB:?run ./generate-secrets first}
+      DEVART_PASSWORD_BRIDGE_GIT: ${DEVART_PASSWORD_BRIDGE_GIT:?run ./generate-secrets first}
       DEVART_PASSWORD_BRIDGE_NOTIFY: ${DEVART_PASSWORD_BRIDGE_NOTIFY:?run ./generate-secrets first}
       DEVART_PASSWORD_BRIDGE_OPENAI: ${DEVART_PASSWORD_BRIDGE_OPENAI:?run ./generate-secrets first}
       DEVART_PASSWORD_BRIDGE_KUBERNETES: ${DEVART_PASSWORD_BRIDGE_KUBERNETES:?run ./generate-secrets first}
@@ -126,6 +127,7 @@ services:
       GATEWAY_URL: ${GATEWAY_URL:-http://127.0.0.1:${GATEWAY_PORT:-8100}}
       REALTIME_URL: http://realtime:8095
       API_GITHUB_BRIDGE_URL: http://github:8090
+      API_GIT_BRIDGE_URL: http://git:8090
       API_POSTGREST_URL: http://postgrest:3000
     healthcheck:
       <<: *health
@@ -185,7 +187,7 @@ services:
       BRIDGE_DATABASE_URL: postgresql://devart_bridge_notify:${DEVART_PASSWORD_BRIDGE_NOTIFY}@postgres:5432/devart
       API_PUBLIC_URL: *public-url
 
-  # The next three need credentials. COMPOSE_PROFILES in .env turns them on.
+  # The next four need credentials. COMPOSE_PROFILES in .env turns them on.
   github:
     <<: *bridge
     profiles: [github]
@@ -193,6 +195,21 @@ services:
     env_file: [*network, {path: github.env, required: false}]
     environment:
       BRIDGE_DATABASE_URL: postgresql://devart_bridge_github:${DEVART_PASSWORD_BRIDGE_GITHUB}@postgres:5432/devart
+
+  # GIT_BRIDGE_HOSTS goes into git.env, and git's credentials into the folder git.
+  git:
+    <<: *bridge
+    profiles: [git]
+    command: [devart-git]
+    env_file: [*network, {path: git.env, required: false}]
+    volumes:
+      - ./certificates:/etc/devart/certificates:ro
+      - ./git:/etc/devart/git:ro
+      - git-mirrors:/var/cache/devart-git
+    environment:
+      BRIDGE_DATABASE_URL: postgresql://devart_bridge_git:${DEVART_PASSWORD_BRIDGE_GIT}@postgres:5432/devart
+      GIT_BRIDGE_CACHE: /var/cache/devart-git
+      GIT_CONFIG_GLOBAL: /etc/devart/git/config
 
   telegram:
     <<: *bridge
@@ -351,5 +368,6 @@ volumes:
   rabbitmq:
   prometheus:
   grafana:
+  git-mirrors:
   runner-tasks:
   runner-cache:

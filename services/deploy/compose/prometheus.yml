@@ -16,7 +16,7 @@ scrape_configs:
     # Optional bridges are scraped only while their names resolve, so that one that is off raises
     # no alert.
     dns_sd_configs:
-      - {names: [github, telegram, kubernetes], type: A, port: 8090}
+      - {names: [github, git, telegram, kubernetes], type: A, port: 8090}
     relabel_configs:
       - {source_labels: [__meta_dns_name], regex: (.+), target_label: part}
       - {source_labels: [part], regex: kubernetes, target_label: part, replacement: sandboxes}

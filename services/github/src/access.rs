@@ -16,7 +16,7 @@ use tokio::sync::MutexGuard;
 use crate::graphql;
 use crate::health::Health;
 use crate::limit::Limit;
-use crate::refusal::{Kind, Refusal};
+use crate::refusal::{Kind, OfGithub, Refusal};
 use crate::tokens::{Installation, REPLICATION_POLL, Tokens};
 use crate::transport::GRAPHQL;
 
@@ -275,7 +275,7 @@ impl Access {
                 };
                 refusal
             }
-            Err(error) => Refusal::from(error),
+            Err(error) => Refusal::of_error(error),
         };
         let is_of_points = is_graphql && refusal.words.contains("API rate limit");
         let limit = if is_of_points {

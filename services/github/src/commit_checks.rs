@@ -14,7 +14,7 @@ use crate::access::PAGE;
 use crate::hidden_text::printable;
 use crate::markdown::short;
 use crate::pull_facts::Facts;
-use crate::refusal::Refusal;
+use crate::refusal::{OfGithub, Refusal};
 use crate::remote::Remote;
 
 /// At this size the cache is emptied.

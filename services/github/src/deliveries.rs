@@ -104,10 +104,10 @@ impl Watcher<'_> {
         is_polling: Option<bool>,
         polled_until: Option<OffsetDateTime>,
     ) -> sqlx::Result<Polling> {
-        let identity = self.bridge.github.as_ref().map(|it| it.identity);
+        let github = self.bridge.github.as_ref();
         let (store, is_demo) = (&self.bridge.store, self.config.github_bridge_is_demo);
         store
-            .report_bridge(identity, is_demo, is_polling, polled_until)
+            .report_bridge(github, is_demo, is_polling, polled_until)
             .await
     }
 }

@@ -8,7 +8,7 @@ use hyper::StatusCode;
 use reqwest::{Client, Proxy};
 use secrecy::ExposeSecret;
 
-use crate::refusal::Refusal;
+use crate::refusal::{OfGithub, Refusal};
 
 const LOG_TIMEOUT: Duration = Duration::from_mins(2);
 

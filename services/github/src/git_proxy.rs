@@ -14,7 +14,7 @@ use secrecy::ExposeSecret;
 
 use crate::downloads::failed;
 use crate::github::{Github, NOT_CONFIGURED};
-use crate::refusal::Refusal;
+use crate::refusal::{OfGithub, Refusal};
 use crate::repository::Repository;
 use crate::store::GitSource;
 use crate::tokens::REPLICATION_POLL;
@@ -53,7 +53,7 @@ async fn fetch(
         .and_then(|it| it.to_str().ok()?.strip_prefix("Bearer "));
     let source = bridge
         .store
-        .git_source(ticket.ok_or_else(invalid)?)
+        .git_source::<GitSource>(ticket.ok_or_else(invalid)?)
         .await
         .map_err(|error| {
             tracing::warn!("could not check a git ticket: {error}");

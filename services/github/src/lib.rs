@@ -11,7 +11,6 @@
 
 mod access;
 mod agent_text;
-mod base_branch;
 mod code_fence;
 mod commit_checks;
 pub mod config;
@@ -29,7 +28,6 @@ mod limit;
 mod markdown;
 mod open_pulls;
 mod pace;
-mod proposal;
 mod pull;
 mod pull_facts;
 mod recent_ids;
@@ -40,6 +38,7 @@ mod repository;
 mod repository_list;
 mod rulesets;
 mod store;
+mod submodules;
 mod tokens;
 mod topics;
 mod transport;
@@ -47,6 +46,7 @@ mod transport;
 use std::sync::Arc;
 
 use clap::Parser;
+use devart_changes::{base_branch, proposal};
 use devart_kit::sidecar::Sidecar;
 use tokio_util::task::AbortOnDropHandle;
 

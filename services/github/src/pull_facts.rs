@@ -12,7 +12,7 @@ use time::serde::rfc3339;
 use crate::access::Access;
 use crate::graphql;
 use crate::hidden_text::printable;
-use crate::refusal::Refusal;
+use crate::refusal::{OfGithub, Refusal};
 use crate::repository::Repository;
 use crate::transport::GRAPHQL;
 

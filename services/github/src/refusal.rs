@@ -1,9 +1,7 @@
 //! Classifies failed GitHub requests.
 
-use std::time::Duration;
-
+pub use devart_changes::refusal::{Kind, Refusal};
 use devart_kit::http_client::HttpError;
-use devart_kit::outbox::HandlerError;
 use hyper::StatusCode;
 use octocrab::GitHubError;
 use serde_json::Value;
@@ -13,49 +11,22 @@ use crate::limit;
 /// Error messages are truncated to this many characters.
 const LONGEST_WORDS: usize = 500;
 
-/// A failed request to GitHub or to the database, or a check that failed.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{words}")]
-pub struct Refusal {
-    /// GitHub's error message, or the transport error.
-    pub words: String,
-    pub kind: Kind,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
-    /// Rate-limited, with the delay if it is known.
-    Limited(Option<Duration>),
-    /// Authentication failed, which an operator can fix.
-    Unauthenticated,
-    /// A server or network error. The request may have taken effect.
-    Failed,
-    /// A permanent error.
-    Permanent(StatusCode),
-}
-
-impl Refusal {
-    pub fn permanent(status: StatusCode, words: impl Into<String>) -> Self {
-        Self {
-            words: words.into(),
-            kind: Kind::Permanent(status),
-        }
-    }
-
-    /// A permanent failure that the bridge itself has found.
-    pub fn invalid(words: impl Into<String>) -> Self {
-        Self::permanent(StatusCode::BAD_REQUEST, words)
-    }
-
-    pub fn temporary(words: impl Into<String>) -> Self {
-        Self {
-            words: words.into(),
-            kind: Kind::Failed,
-        }
-    }
-
+/// The refusals that only GitHub gives.
+pub trait OfGithub {
     /// The error of a response that has no message.
-    pub fn of_status(status: StatusCode) -> Self {
+    fn of_status(status: StatusCode) -> Self;
+
+    /// Names the permission, if GitHub's error is about one.
+    fn needs(self, permission: &str, level: &str) -> Self;
+
+    /// The error for an unparsable response, such as a captive portal's login page.
+    fn unreadable(error: impl std::fmt::Display) -> Self;
+
+    fn of_error(error: octocrab::Error) -> Self;
+}
+
+impl OfGithub for Refusal {
+    fn of_status(status: StatusCode) -> Self {
         let words = format!("GitHub returned {status}");
         match status.as_u16() {
             401 | 408 | 429 | 500.. => Self::temporary(words),
@@ -63,8 +34,7 @@ impl Refusal {
         }
     }
 
-    /// Names the permission, if GitHub's error is about one.
-    pub fn needs(mut self, permission: &str, level: &str) -> Self {
+    fn needs(mut self, permission: &str, level: &str) -> Self {
         if !self.is_forbidden() || !self.words.contains("not accessible") {
             return self;
         }
@@ -84,67 +54,18 @@ impl Refusal {
         self
     }
 
-    pub fn is_forbidden(&self) -> bool {
-        self.kind == Kind::Permanent(StatusCode::FORBIDDEN)
-    }
-
-    /// The error for an unparsable response, such as a captive portal's login page.
-    pub fn unreadable(error: impl std::fmt::Display) -> Self {
+    fn unreadable(error: impl std::fmt::Display) -> Self {
         Self {
             words: format!("could not parse GitHub's response: {error}"),
             kind: Kind::Failed,
         }
     }
 
-    /// Whether the resource does not exist or is not visible to the bridge.
-    pub fn is_missing(&self) -> bool {
-        self.kind == Kind::Permanent(StatusCode::NOT_FOUND)
-    }
-
-    /// Whether GitHub rejected the content (422), so that different content might succeed.
-    pub fn is_unprocessable(&self) -> bool {
-        self.kind == Kind::Permanent(StatusCode::UNPROCESSABLE_ENTITY)
-    }
-
-    pub fn is_permanent(&self) -> bool {
-        matches!(self.kind, Kind::Permanent(_))
-    }
-
-    /// Appends a description of the request to the message.
-    pub fn of(mut self, request: &str) -> Self {
-        self.words = format!("{} ({request})", self.words);
-        self
-    }
-}
-
-impl From<octocrab::Error> for Refusal {
-    fn from(error: octocrab::Error) -> Self {
+    fn of_error(error: octocrab::Error) -> Self {
         match error {
             octocrab::Error::GitHub { source, .. } => classify(&source),
             octocrab::Error::Service { source, .. } => lost(&*source),
             error => Self::unreadable(error),
-        }
-    }
-}
-
-/// Data exceptions and exceeded limits (SQLSTATE classes 22 and 54) are permanent.
-impl From<sqlx::Error> for Refusal {
-    fn from(error: sqlx::Error) -> Self {
-        let code = error.as_database_error().and_then(|error| error.code());
-        match code.is_some_and(|code| code.starts_with("22") || code.starts_with("54")) {
-            true => Self::invalid(error.to_string()),
-            false => Self::temporary(error.to_string()),
-        }
-    }
-}
-
-impl From<Refusal> for HandlerError {
-    fn from(refusal: Refusal) -> Self {
-        let error = refusal.words;
-        match refusal.kind {
-            Kind::Permanent(_) => Self::Permanent(error),
-            Kind::Limited(after) => Self::Retry { error, after },
-            Kind::Unauthenticated | Kind::Failed => Self::Retry { error, after: None },
         }
     }
 }
@@ -210,6 +131,8 @@ fn detail(error: &Value) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use http_body_util::{BodyExt, Full};
     use hyper::body::Bytes;
     use hyper::{HeaderMap, Response};
@@ -227,7 +150,7 @@ mod tests {
         }
         *response.headers_mut() = map;
         let answer = map_github_error(response).await;
-        answer.expect_err("a refusal").into()
+        Refusal::of_error(answer.expect_err("a refusal"))
     }
 
     #[tokio::test]

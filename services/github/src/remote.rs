@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use devart_changes::base_branch::Submodule;
+use devart_changes::host::{Commit, Entry, Host, Tree};
 use hyper::Method;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -11,8 +13,9 @@ use serde_json::Value;
 
 use crate::access::{Access, PAGE};
 use crate::github::Github;
-use crate::refusal::Refusal;
+use crate::refusal::{OfGithub, Refusal};
 use crate::repository::{Repository, encoded};
+use crate::submodules;
 
 /// Covers GitHub's limit on the comments of an issue.
 const MOST_PAGES: usize = 25;
@@ -29,9 +32,24 @@ pub struct Object {
 }
 
 #[derive(Deserialize)]
-pub struct Commit {
-    pub tree: Object,
-    pub parents: Vec<Object>,
+struct Found {
+    tree: Object,
+    parents: Vec<Object>,
+}
+
+#[derive(Deserialize)]
+struct Listing {
+    tree: Vec<Listed>,
+    truncated: bool,
+}
+
+#[derive(Deserialize)]
+struct Listed {
+    path: String,
+    mode: String,
+    sha: String,
+    #[serde(default)]
+    size: usize,
 }
 
 impl Remote<'_> {
@@ -104,9 +122,14 @@ impl Remote<'_> {
             .await;
         outcome.map_err(|it| it.needs(permission(path), "write"))
     }
+}
 
-    /// The head of a branch, or `None` if the branch does not exist.
-    pub async fn head(&self, branch: &str) -> Result<Option<String>, Refusal> {
+impl Host for Remote<'_> {
+    fn name(&self) -> String {
+        self.repository.to_string()
+    }
+
+    async fn head(&self, branch: &str) -> Result<Option<String>, Refusal> {
         let path = format!("/git/ref/heads/{}", encoded(branch).replace("%2F", "/"));
         match self.text(&path, "/object/sha").await {
             Err(it) if it.is_missing() || it.words.contains("Repository is empty") => Ok(None),
@@ -114,19 +137,22 @@ impl Remote<'_> {
         }
     }
 
-    pub async fn commit(&self, id: &str) -> Result<Commit, Refusal> {
-        self.get(&format!("/git/commits/{}", encoded(id))).await
+    async fn commit(&self, id: &str) -> Result<Commit, Refusal> {
+        let Found { tree, parents } = self.get(&format!("/git/commits/{}", encoded(id))).await?;
+        Ok(Commit {
+            tree: tree.sha,
+            parents: parents.into_iter().map(|it| it.sha).collect(),
+        })
     }
 
-    pub async fn blob(&self, id: &str) -> Result<Vec<u8>, Refusal> {
+    async fn blob(&self, id: &str) -> Result<Vec<u8>, Refusal> {
         let content = self.text(&format!("/git/blobs/{id}"), "/content").await?;
         BASE64_STANDARD
             .decode(content.replace('\n', ""))
             .map_err(Refusal::unreadable)
     }
 
-    /// Whether `commit` is `head` or one of its ancestors.
-    pub async fn contains(&self, head: &str, commit: &str) -> Result<bool, Refusal> {
+    async fn contains(&self, head: &str, commit: &str) -> Result<bool, Refusal> {
         if head == commit {
             return Ok(true);
         }
@@ -136,6 +162,31 @@ impl Remote<'_> {
             Err(refusal) if refusal.is_missing() => Ok(false),
             status => Ok(status? == "behind"),
         }
+    }
+
+    async fn tree(&self, path: &str, id: &str) -> Result<Tree, Refusal> {
+        let listing: Listing = self.get(&format!("/git/trees/{id}")).await?;
+        if listing.truncated {
+            return Err(Refusal::invalid(format!(
+                "The folder /{path} has more entries than GitHub lists."
+            )));
+        }
+        let entry = |Listed {
+                         path,
+                         mode,
+                         sha: id,
+                         size,
+                     }| (path, Entry { mode, id, size });
+        Ok(listing.tree.into_iter().map(entry).collect())
+    }
+
+    async fn fork_point(&self, base: &str, head: &str) -> Result<String, Refusal> {
+        let path = format!("/compare/{base}...{head}?per_page=1");
+        self.text(&path, "/merge_base_commit/sha").await
+    }
+
+    async fn submodule(&self, path: &str, url: &str) -> Result<Submodule, Refusal> {
+        submodules::describe(self, path, url).await
     }
 }
 

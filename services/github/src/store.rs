@@ -14,9 +14,10 @@ use serde_json::Value;
 use crate::files::Changes;
 use crate::pull::Place;
 use crate::refusal::Refusal;
+pub use devart_changes::store::TurnStart;
 pub use polling::Polling;
 pub use pulls::{Clearance, OpenPull, PullAction};
-pub use work::{GitSource, TurnStart};
+pub use work::GitSource;
 
 /// The repositories that the bridge can reach.
 pub struct RepositoryList {
@@ -30,13 +31,19 @@ pub struct RepositoryList {
 
 /// Calls the GitHub functions of the database.
 #[derive(Debug, Clone)]
-pub struct Store {
-    pool: Pool,
+pub struct Store(devart_changes::store::Store);
+
+impl std::ops::Deref for Store {
+    type Target = devart_changes::store::Store;
+
+    fn deref(&self) -> &Self::Target {
+        &self.0
+    }
 }
 
 impl Store {
     pub fn new(pool: Pool) -> Self {
-        Self { pool }
+        Self(devart_changes::store::Store { pool })
     }
 
     /// Stores the changed files of a pull request's commit, or the reason they are unavailable.

@@ -12,7 +12,7 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use tokio::sync::Mutex;
 
-use crate::refusal::Refusal;
+use crate::refusal::{OfGithub, Refusal};
 
 /// How long before its expiry a token is renewed. Tokens are valid for an hour.
 const RENEWAL_MARGIN: Duration = Duration::from_mins(5);
@@ -67,19 +67,25 @@ impl Installation {
         {
             return Ok(Arc::clone(tokens));
         }
-        let mut full = self.issue(app, &json!({})).await?;
+        let mut full = self
+            .issue(app, &json!({}))
+            .await
+            .map_err(Refusal::of_error)?;
         let general = match full.permissions.remove("workflows") {
             Some(_) => {
                 self.issue(app, &json!({"permissions": full.permissions}))
-                    .await?
+                    .await
+                    .map_err(Refusal::of_error)?
                     .token
             }
             None => full.token.clone(),
         };
         let expiry = OffsetDateTime::parse(&full.expires_at, &Rfc3339);
         let tokens = Arc::new(Tokens {
-            general: app.user_access_token(general)?,
-            for_refs: app.user_access_token(full.token)?,
+            general: app.user_access_token(general).map_err(Refusal::of_error)?,
+            for_refs: app
+                .user_access_token(full.token)
+                .map_err(Refusal::of_error)?,
             has_worked: AtomicBool::new(false),
             issued: Instant::now(),
             renew_at: expiry.map_err(Refusal::unreadable)? - RENEWAL_MARGIN,

@@ -7,8 +7,8 @@ set search_path = pg_catalog, pg_temp as $$
     select 'depends on assignment ' || p_assignment_id::text || ', which ended without a merge'
 $$;
 
--- The direct and indirect dependents that a declined assignment has cancelled. The error of one that
--- a user has cancelled names no dependency.
+-- The direct and indirect dependents that a declined assignment has cancelled. The error of one
+-- that a user has cancelled names no dependency.
 create or replace function devart_private.dependents_ended_with(p_assignment_id uuid)
 returns uuid[] language plpgsql stable
 set search_path = pg_catalog, pg_temp set plan_cache_mode = force_generic_plan

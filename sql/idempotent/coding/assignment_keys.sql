@@ -76,11 +76,11 @@ set search_path = pg_catalog, pg_temp as $$
         update devart_private.coding_conversations i
         set repository = g.id, name = g.name, installation_id = g.installation_id,
             base = coalesce(i.base, r.base)
-        from devart_private.assignments a, devart_private.github_repositories g,
+        from devart_private.assignments a, devart_private.listed_repositories g,
             devart_private.rule_of_repository(g.name, 'work') r
         where a.task_id = any (p_task_ids) and a.work is not null and a.key is null
           and i.id = a.issue_id and lower(g.name) = lower(i.name)
-          and r.project_id = i.project_id and r.assignable
+          and g.host = i.host and r.project_id = i.project_id and r.assignable
         returning a.task_id, i.repository, nullif(i.base, g.default_branch) as base
     )
     update devart_private.assignments a
@@ -116,7 +116,7 @@ language sql stable
 set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off
 set max_parallel_workers_per_gather = 0 as $$
     select 'open', case when i.pull_state = 'open'
-        then format('Pull request #%s is already open for this work.', i.pull_number)
+        then devart_private.name_of_pull(i) || ' is already open for this work.'
         else format('Assignment %s is already open for this work.', o.task_id) end
     from devart_private.assignments o join devart.tasks t on t.id = o.task_id
     join devart_private.coding_conversations i on i.id = o.issue_id
@@ -128,9 +128,9 @@ set max_parallel_workers_per_gather = 0 as $$
     select 'declined', d.reason || ' To propose it again, retry this assignment.'
     from devart_private.declined_keys d where d.key = p_assignment.key
     union all
-    select 'merged', format('Pull request #%s has already made this change, and no goal shows '
+    select 'merged', format('%s has already made this change, and no goal shows '
         'whether it is needed again. To make it again, retry this assignment, or give the '
-        'campaign another name.', i.pull_number)
+        'campaign another name.', devart_private.name_of_pull(i))
     from devart_private.assignments o
     join devart_private.coding_conversations i on i.id = o.issue_id
     where o.key = p_assignment.key and o.issue_id <> p_assignment.issue_id
@@ -146,7 +146,7 @@ set search_path = pg_catalog, pg_temp as $$
     select (devart_private.taken_key(a)).reason from devart.tasks t
     join devart_private.assignments a on a.task_id = t.parent_task_id
     join devart_private.coding_conversations i on i.id = a.issue_id
-    where t.id = p_task_id and a.key is not null and i.pull_number is null
+    where t.id = p_task_id and a.key is not null and not i.is_published
 $$;
 
 -- The proposals of other assignments with this one's key whose commits may be on GitHub, with a
@@ -160,7 +160,7 @@ set max_parallel_workers_per_gather = 0 as $$
     join devart_private.coding_conversations i on i.id = o.issue_id
     join devart_private.coding_turns u on u.issue_id = i.id
     join devart_private.proposals p on p.task_id = u.task_id
-    where a.task_id = p_task_id and i.pull_number is null and p.commit_id is not null
+    where a.task_id = p_task_id and not i.is_published and p.commit_id is not null
 $$;
 
 -- Whether an assignment must wait with its start, because the bridge has yet to say whether a
@@ -173,7 +173,7 @@ set search_path = pg_catalog, pg_temp as $$
         where a.task_id = p_task_id and not a.is_started
           and (devart_private.taken_key(a)).kind is null and exists (
               select from devart_private.outbox o
-              where o.topic = 'github.publish' and o.buried_at is null
+              where o.topic in ('github.publish', 'git.publish') and o.buried_at is null
                 and o.payload ->> 'id' = r.id::text))
 $$;
 
@@ -199,7 +199,7 @@ returns void language sql
 set search_path = pg_catalog, pg_temp as $$
     select devart_private.decline_key(a.key, 'An earlier change for this work was rejected.')
     from devart_private.issue_of_task(p_task_id) i
-    join devart_private.assignments a on a.issue_id = i.id where i.pull_number is null
+    join devart_private.assignments a on a.issue_id = i.id where not i.is_published
 $$;
 
 -- A closed pull request declines its work, also after its assignment was cancelled.
@@ -209,7 +209,8 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     if new.pull_state = 'closed' then
         perform devart_private.decline_key(
-            a.key, concat('Pull request', ' #' || new.pull_number, ' for this work was closed.'))
+            a.key, concat(devart_private.name_of_pull(new), ' for this work was ',
+                case new.host when 'git' then 'deleted.' else 'closed.' end))
         from devart_private.assignments a
         where a.issue_id = new.id and not devart_private.is_abandoned(new.id);
     else
@@ -231,7 +232,8 @@ returns trigger language plpgsql security definer
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.decline_key(old.key, format(
-        'Pull request #%s for this work was open when its assignment was deleted.', i.pull_number))
+        '%s for this work was open when its assignment was deleted.',
+        devart_private.name_of_pull(i)))
     from devart_private.coding_conversations i where i.id = old.issue_id and i.pull_state = 'open';
     return old;
 end

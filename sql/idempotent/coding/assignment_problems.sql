@@ -21,7 +21,11 @@ create or replace function devart_private.command_to_allow_assignments(
 )
 returns text language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select concat('devart github rules set ',
+    select concat(
+        case when exists (
+            select from devart_private.git_repositories g where lower(g.name) = lower(p_repository)
+        ) or p_repository ^@ 'local/' then 'devart repo rules set '
+            else 'devart github rules set ' end,
         devart_private.shell_word(coalesce(p_rule.repository, p_repository)), ' --event work',
         (select string_agg(' --capability ' || devart_private.shell_word(c), '')
          from unnest(coalesce(p_rule.required_capabilities, '{coding}')) c),
@@ -53,7 +57,10 @@ declare
     v_rule constant devart.github_rules :=
         case when v_any_rule.project_id = v_project_id then v_any_rule end;
     v_bridge constant devart_private.github_bridge :=
-        (select b from devart_private.github_bridge b);
+        (select b from devart_private.github_bridge b where not exists (
+            select from devart_private.git_repositories g where lower(g.name) = lower(repository)));
+    v_git constant devart_private.git_repositories :=
+        (select g from devart_private.git_repositories g where lower(g.name) = lower(repository));
     v_add_token constant text :=
         devart_private.command_to_restart('GITHUB_BRIDGE_TOKEN=YOUR_TOKEN');
     v_in_project constant text := (
@@ -88,9 +95,18 @@ begin
         (not v_rule.assignable, 'rule', true,
             format('The work rule for %s does not allow assignments.', v_rule.repository),
             devart_private.command_to_allow_assignments(repository, v_rule)),
-        (not devart_private.setting('outbox_topics') ? 'github.checkout', 'bridge', true,
-            'The GitHub bridge has never run. Give it a token, and start it.',
+        (v_git.id is null and repository ilike 'local/%' and not exists (
+                select from devart_private.listed_repositories h where h.name ilike 'local/%'
+                  and h.host = 'github'), 'bridge', true,
+            format('No folder was added as %s.', repository), 'devart repo add FOLDER'),
+        (v_git.id is null and not devart_private.setting('outbox_topics') ? 'github.checkout',
+            'bridge', true, 'The GitHub bridge has never run. Give it a token, and start it.',
             v_add_token),
+        (v_rule.id is not null and v_git.id is not null
+            and (v_git.problem is not null or v_git.base is null), 'bridge', true,
+            coalesce(v_git.problem, 'The git bridge has not checked the repository yet.'),
+            format('devart repo add %s --name %s',
+                devart_private.shell_word(v_git.location), v_git.name)),
         (changes_workflows and v_rule.assignable and not v_rule.allows_workflows, 'workflows', true,
             format('The work names .github/workflows, which the work rule for %s does not allow '
                 'changing.', v_rule.repository),
@@ -116,7 +132,9 @@ begin
                 when v_model.provider in ('openai', 'anthropic')
                     then upper(v_model.provider) || '_API_KEY=YOUR_KEY'
                 else 'GATEWAY_PROVIDER_' || upper(v_model.provider) || '_URL=YOUR_URL' end)),
-        (v_runners = '{}', 'runner', false,
+        (v_needs = '{devart-assign}', 'runner', false,
+            'In this folder, only devart assign runs the turns.', 'devart assign --resume ID'),
+        (v_runners = '{}' and v_needs <> '{devart-assign}', 'runner', false,
             format('No runner with the capabilities %s is online.', array_to_string(v_needs, ', ')),
             concat('devart agent run',
                 (select string_agg(' --capability ' || devart_private.shell_word(c), '')

@@ -19,12 +19,14 @@ declare
     v_id uuid;
 begin
     insert into devart_private.coding_conversations (
-        project_id, repository, name, title, base, conversation, branch)
-    select p_project_id, lower(p_repository), p_repository, p_title, p_base,
+        project_id, repository, name, title, base, host, conversation, branch)
+    select p_project_id, coalesce(g.id::text, lower(p_repository)), coalesce(g.name, p_repository),
+        p_title, coalesce(p_base, g.base), case when g.id is null then 'github' else 'git' end,
         format('github:%s@task-%s', left(p_repository, 170), h),
         concat((devart_private.rule_of_repository(p_repository, 'work')).branch_prefix,
             'devart/task-', h)
     from left(gen_random_uuid()::text, 8) h
+    left join devart_private.git_repositories g on lower(g.name) = lower(p_repository)
     returning id into v_id;
     return v_id;
 end
@@ -78,7 +80,7 @@ set search_path = pg_catalog, pg_temp as $$
                 'goal_on_base', u.goal_on_base,
                 'leaves_change', p.id is null and (
                     u.continues is not null and devart_private.has_only_replied(t)
-                    or u.is_on_branch and i.pull_number is null) is true)
+                    or u.is_on_branch and not i.is_published) is true)
             from devart_private.last_finished_turn(i.id) t
             join devart_private.coding_turns u on u.task_id = t.id
             left join devart_private.proposals p
@@ -135,7 +137,8 @@ set search_path = pg_catalog, pg_temp as $$
             then format('No work rule of this project allows assignments in %s.', p_issue.name)
         when a.work is not null and a.key is null then format(
             'The GitHub bridge does not list %s. Check its current name, and the access of the App '
-            'or the token. A new repository is listed within a few minutes.', p_issue.name)
+            'or the token. A new repository is listed within a few minutes. For a folder or '
+            'another host: devart repo add', p_issue.name)
         when not devart_private.is_branch_name(p_issue.base)
             or devart_private.is_agents_branch(p_issue.base)
             then format('The branch %s cannot be a base.', to_jsonb(p_issue.base))
@@ -238,6 +241,11 @@ begin
         perform devart_private.end_assignment(p_task, v_step ->> 'detail', case
             when v_step ->> 'detail' not in ('declined', 'already_open', 'already_merged') then null
             when v_why_taken is not null then v_why_taken
+            when v_issue.is_branch_gone then format('Its branch was deleted or reset, and devart '
+                'has not found its change on the base. If it was merged with edits: devart '
+                'campaign settle %s merged', p_task.id)
+            when v_issue.host = 'git'
+                and v_issue.pull_state = 'closed' then 'A user has declined it.'
             when v_issue.pull_state = 'closed' then 'The pull request was closed.'
             when v_issue.is_archived then 'The repository was archived.'
             else v_turn.last_error end);

@@ -8,7 +8,7 @@ returns jsonb language sql immutable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'number', p_issue.pull_number, 'url', p_issue.pull_url, 'state', p_issue.pull_state)
-    where p_issue.pull_number is not null
+    where p_issue.is_published
 $$;
 
 -- Whether devart hears of comments and all reviews. A webhook can exist without an App.

@@ -1,8 +1,9 @@
 -- Loads the facts about assignments, from which the core derives what every interface shows and
 -- what a user may do (pg_devart/core/src/coding/view.rs).
 
--- The proposal that stands for a conversation's work: the diff that waits, or else the last check of
--- its last commit. Without a commit, it is the last diff, unless a later turn has taken that over.
+-- The proposal that stands for a conversation's work: the diff that waits, or else the last check
+-- of its last commit. Without a commit, it is the last diff, unless a later turn has taken that
+-- over.
 create or replace function devart_private.shown_proposal(p_issue_id uuid)
 returns uuid language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
@@ -110,20 +111,22 @@ begin
     )
     select t.id, i.id, c.id, p.id, q.id, (g.facts -> 'has_goal')::boolean, jsonb_build_object(
         'id', t.id, 'repository', i.name, 'status', t.status, 'outcome', t.result -> 'outcome',
-        'why_not_needed', case when t.result ->> 'outcome' = 'not_needed'
+        'host', i.host, 'why_not_needed', case when t.result ->> 'outcome' = 'not_needed'
             then devart_private.why_not_needed(i.id) end,
-        'pull_request', case when i.pull_number is not null
+        'pull_request', case when i.is_published
             then devart_private.pull_request_json(i) end
     ) || devart_private.judge_view(jsonb_build_object(
         'id', t.id, 'repository', i.name, 'status', t.status, 'outcome', t.result -> 'outcome',
         'created_at', t.created_at, 'skip_reason', case
             when t.result ->> 'outcome' in ('already_open', 'already_merged') then t.last_error end,
         'is_started', a.is_started, 'needs_approval', t.needs_approval,
-        'can_reopen', case when t.status = 'FAILED' then devart_private.can_reopen(t) else false end,
+        'can_reopen', case when t.status = 'FAILED' then devart_private.can_reopen(t)
+            else false end,
         'run', run.facts, 'rule', (
             select jsonb_build_object('is_assignable', r.assignable)
             from devart_private.rule_of_issue(i) r
-            where r.id is not null and (i.pull_state = 'open' or g.facts -> 'are_earlier' = 'true')),
+            where r.id is not null
+                and (i.pull_state = 'open' or g.facts -> 'are_earlier' = 'true')),
         'stop', case when v_has_stops then devart_private.stops_in_words(
             devart_private.stops_of_task(case when c.is_open then c.task else t end)) end,
         'place', case when t.status = 'BLOCKED' and t.template_id is not null
@@ -148,6 +151,9 @@ begin
               and r.last_commit = devart_private.last_published_commit(i.id)),
         'pull', case when i.pull_state = 'open'
             then devart_private.pull_in_view(i, run.standing_order) end,
+        'is_branch_gone', i.is_branch_gone, 'obstacle', case when c.proposal = 'publishing' then (
+            select o.obstacle from devart_private.proposals o
+            where o.task_id = c.id and o.state = 'publishing') end,
         'has_commit', c.id is not null and exists (
             select from devart_private.coding_turns u
             join devart_private.proposals o on o.task_id = u.task_id

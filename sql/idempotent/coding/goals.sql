@@ -6,7 +6,7 @@ create or replace function devart_private.has_no_earlier_work(p_turn devart_priv
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select p_turn.kind = 'screening' or p_turn.subject is not null and p_turn.continues is null
-        and i.pull_number is null and not exists (
+        and not i.is_published and not exists (
             select from devart_private.coding_turns u
             join devart_private.proposals p on p.task_id = u.task_id where u.issue_id = i.id)
     from devart_private.coding_conversations i where i.id = p_turn.issue_id
@@ -25,7 +25,7 @@ $$;
 create or replace function devart_private.may_be_unneeded(p_turn devart_private.coding_turns)
 returns boolean language sql stable
 set search_path = pg_catalog, pg_temp as $$
-    select p_turn.subject is not null and p_turn.is_on_branch is not true and i.pull_number is null
+    select p_turn.subject is not null and p_turn.is_on_branch is not true and not i.is_published
         and devart_private.instructions_of_turn(p_turn) ? 'goal' and not exists (
             select from devart_private.coding_turns u
             join devart_private.proposals p on p.task_id = u.task_id
@@ -50,7 +50,7 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'command', g -> 'goal', 'variables', coalesce(g -> 'variables', '{}'),
-        'is_required', i.pull_number is null or p_turn.kind = 'redo', 'checks_base', c.checks_base,
+        'is_required', not i.is_published or p_turn.kind = 'redo', 'checks_base', c.checks_base,
         'recheck_commit', case when not c.checks_base and devart_private.may_be_unneeded(p_turn)
             and not exists (
                 select from devart_private.coding_turns u

@@ -195,7 +195,7 @@ begin
     -- The caller repeats its request until the bridge has responded, so that case is kept cheap.
     if v_awaits_bridge and exists (
         select from devart_private.outbox o
-        where o.topic = 'github.checkout'
+        where o.topic in ('github.checkout', 'git.checkout')
           and o.key = v_issue.name || '#' || devart_private.place_of_issue(v_issue)
           and o.buried_at is null and o.payload ->> 'id' = task_id::text
     ) then
@@ -217,7 +217,8 @@ begin
                 'inherited_merge',
                 devart_private.merge_in_patch(devart_private.turn_to_continue(v_turn)))
         ) then
-            perform devart_private.fail_turn(task_id, devart_private.why_github_is_unavailable());
+            perform devart_private.fail_turn(
+                task_id, devart_private.why_bridge_is_unavailable(v_issue.host));
         end if;
         return v_checkout;
     end if;
@@ -307,7 +308,8 @@ begin
     where u.task_id = task_id and t.id = task_id and commit_id is not null and problem is null;
     if is_closed then
         perform devart_private.cancel_turns(
-            array[task_id], 'The issue or its pull request is closed.');
+            array[task_id], case (devart_private.issue_of_task(task_id)).host
+                when 'git' then problem else 'The issue or its pull request is closed.' end);
     elsif commit_id is null or problem is not null then
         perform devart_private.fail_turn(
             task_id, concat('The checkout failed: ', problem), cause, line);
@@ -355,7 +357,8 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.lease_key k where p_task.status = 'IN_PROGRESS'
 $$;
 
--- The ticket of a submodule ends with its number, which git_source checks again. Errors: 42501.
+-- The ticket of a submodule ends with its number, which git_source checks again. One for the git
+-- bridge begins with `git:`, which the API removes. Errors: 42501.
 create or replace function devart.git_ticket(task_id uuid, submodule int default null)
 returns text language plpgsql stable security definer
 set search_path = pg_catalog, pg_temp as $$
@@ -377,7 +380,8 @@ begin
                 coalesce(v_problem, 'The checkout does not list it.') using errcode = '42501';
         end if;
     end if;
-    return devart_private.ticket_of_task(v_task) || coalesce('/' || submodule, '');
+    return concat(case (devart_private.issue_of_task(task_id)).host when 'git' then 'git:' end,
+        devart_private.ticket_of_task(v_task), '/' || submodule);
 end
 $$;
 
@@ -385,7 +389,15 @@ $$;
 create or replace function devart_private.git_source(ticket text)
 returns jsonb language sql stable security definer
 set search_path = pg_catalog, pg_temp as $$
-    select case when strpos(ticket, '/') = 0 then devart_private.repository_of_task(t) else (
+    select case when strpos(ticket, '/') = 0 then coalesce((
+        select jsonb_build_object(
+            'source', devart_private.git_source_of(i.repository),
+            'branches', array[i.base, i.branch],
+            'commits', array_remove(array[u.commit_id, u.base_commit, u.base_head], null))
+        from devart_private.coding_turns u
+        join devart_private.coding_conversations i on i.id = u.issue_id
+        where u.task_id = t.id and i.host = 'git'
+    ), devart_private.repository_of_task(t)) else (
         select s.source from devart_private.submodules_of_turn(t.id) s
         where s.number::text = split_part(ticket, '/', 2)) end
     from devart.tasks t

@@ -21,7 +21,8 @@ set search_path = pg_catalog, pg_temp as $$
     select coalesce(p_issue.number::text, p_issue.branch)
 $$;
 
--- Queues a message about a conversation. Returns whether a bridge will get it.
+-- Queues a message about a conversation for the bridge of its host. Returns whether that will get
+-- it. A branch takes no comments.
 create or replace function devart_private.message_about_issue(
     p_topic text, p_issue devart_private.coding_conversations, p_message jsonb
 )
@@ -30,6 +31,14 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_to devart_private.pull_requests;
 begin
+    if p_issue.host = 'git' then
+        return p_topic = 'github.comment' or (
+            select devart_private.put_message(replace(p_topic, 'github.', 'git.'),
+                p_issue.name || '#' || p_issue.branch, p_message || jsonb_build_object(
+                    'source', s, 'branch', p_issue.branch, 'is_published', p_issue.is_published))
+            from devart_private.git_source_of(p_issue.repository) s where s is not null
+        ) is not null;
+    end if;
     v_to.name := p_issue.name;
     v_to.installation_id := devart_private.installation_of_issue(p_issue);
     return devart_private.message_github(
@@ -40,10 +49,20 @@ begin
 end
 $$;
 
-create or replace function devart_private.why_github_is_unavailable()
+create or replace function devart_private.why_bridge_is_unavailable(p_host text)
 returns text language sql immutable
 set search_path = pg_catalog, pg_temp as $$
-    select 'The GitHub bridge is not enabled, or the App''s installation is not active.'
+    select case p_host when 'git'
+        then 'The git bridge is not enabled, or the repository was removed.'
+        else 'The GitHub bridge is not enabled, or the App''s installation is not active.' end
+$$;
+
+-- How a sentence begins that is about a conversation's pull request, or the branch in its place.
+create or replace function devart_private.name_of_pull(p_issue devart_private.coding_conversations)
+returns text language sql immutable
+set search_path = pg_catalog, pg_temp as $$
+    select case p_issue.host when 'git' then 'The branch ' || p_issue.branch
+        else concat('Pull request', ' #' || p_issue.pull_number) end
 $$;
 
 -- The conversation that a new message on the issue continues, or null.
@@ -205,7 +224,7 @@ begin
                 where u.issue_id = v_issue.id and u.kind in ('label', 'comment')
                   and u.is_on_issue = v_is_on_issue)))
         then 'waiting for the bridge to check it with GitHub'
-        else devart_private.why_github_is_unavailable() end);
+        else devart_private.why_bridge_is_unavailable('github') end);
 end
 $$;
 

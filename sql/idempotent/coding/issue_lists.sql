@@ -93,7 +93,8 @@ set search_path = pg_catalog, pg_temp as $$
     select s.name, s.issues, s.pull_requests, s.merged, s.merged::float8 / s.issues, s.usd,
         round(s.usd / nullif(s.merged, 0), 6)
     from (
-        select i.name, count(*) as issues, count(i.pull_number) as pull_requests,
+        select i.name, count(*) as issues,
+            count(*) filter (where i.is_published) as pull_requests,
             count(*) filter (where i.pull_state = 'merged') as merged,
             sum(devart_private.cost_of_issue(i.id)) as usd
         from devart_private.coding_conversations i

@@ -99,7 +99,7 @@ declare
 begin
     -- A message about a change can quote its code (turn_privacy.sql).
     if devart_private.withholds_code(v_issue.project_id)
-       and (v_turn.is_on_issue is not true or v_issue.pull_number is not null) then
+       and (v_turn.is_on_issue is not true or v_issue.is_published) then
         v_turn.withheld_message := (p_turn ->> 'message')::devart.task_description;
         p_turn := p_turn || jsonb_build_object('message', devart_private.withheld_mark());
     end if;

@@ -11,15 +11,16 @@ set search_path = pg_catalog, pg_temp as $$
         where o.id = any (p_conversation_ids) for no key update skip locked))
 $$;
 
--- Lets others go on after a merge has released its base. If it no longer counts against its standing
--- order, that can begin further merges.
+-- Lets others go on after a merge has released its base. If it no longer counts against its
+-- standing order, that can begin further merges.
 create or replace function devart_private.release_merge(p_merge devart_private.pull_actions)
 returns void language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.schedule_readings(array(
         select o.issue_id from devart_private.pull_actions o
-        where o.state = 'waiting' and (o.base_key = p_merge.base_key or o.order_id = p_merge.order_id)
+        where o.state = 'waiting'
+            and (o.base_key = p_merge.base_key or o.order_id = p_merge.order_id)
     ) || array(
         select i.id from devart_private.merge_orders o,
             devart_private.conversations_named(o.project_id, o.name) i
@@ -76,8 +77,8 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.merge_step(p_conversation, p_merge.method, p_merge.order_id) s
 $$;
 
--- Takes the next step of a conversation's waiting merge, if it has one. Returns why that is refused,
--- or null. The caller has locked the conversation.
+-- Takes the next step of a conversation's waiting merge, if it has one. Returns why that is
+-- refused, or null. The caller has locked the conversation.
 create or replace function devart_private.advance_merge(
     p_conversation devart_private.coding_conversations
 )
@@ -97,7 +98,8 @@ begin
     update devart_private.pull_actions a set is_attempted = true from devart.tasks t
     where a.id = v_merge.id and t.id = a.trial_id and t.status = 'CANCELLED'
     returning concat('Its trial was cancelled. ', t.last_error) into v_problem;
-    v_problem := coalesce(devart_private.why_request_has_lapsed(v_merge, p_conversation), v_problem);
+    v_problem :=
+        coalesce(devart_private.why_request_has_lapsed(v_merge, p_conversation), v_problem);
     if v_problem is null and not (
         devart_private.try_lock(hashtextextended(concat('devart base ', v_merge.base_key), 0))
         and devart_private.try_lock(hashtextextended(

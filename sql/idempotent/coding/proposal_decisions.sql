@@ -140,7 +140,11 @@ begin
     values (
         v_request.subject, p_call.task_id, v_request.digest, v_request.action, v_request.key,
         concat('Publish a change to ', p_call.arguments::jsonb ->> 'repository',
-            '. The push runs its code in CI, with the repository''s secrets.',
+            case when exists (
+                select from devart_private.issue_of_task(p_call.task_id) i
+                join devart_private.git_repositories g on g.id::text = i.repository
+                where g.location ^@ '/') then '. It becomes a branch of that folder.'
+            else '. The push runs its code in CI, with the repository''s secrets.' end,
             case when devart_private.changes_workflows(p_id)
                 then ' It changes the repository''s workflows.' end,
             (select ' Its base takes only signed commits, and GitHub does not sign those of a '

@@ -8,8 +8,9 @@ begin
     if not devart_private.message_about_issue(
         p_topic, devart_private.issue_of_task(p_task_id), jsonb_build_object('id', p_id)
     ) then
-        perform devart_private.end_proposal(
-            p_id, 'refused', devart_private.why_github_is_unavailable());
+        perform devart_private.end_proposal(p_id, 'refused',
+            devart_private.why_bridge_is_unavailable(
+                (devart_private.issue_of_task(p_task_id)).host));
     end if;
 end
 $$;
@@ -205,7 +206,7 @@ begin
         p_new.tree, p_new.files, p_new.blobs, p_new.title, p_new.pull_request_title,
         p_new.commit_message, p_new.body, p_new.reply, p_new.verification, p_new.left_out,
         devart_private.digest_of_proposal(p_new),
-        (devart_private.issue_of_task(t.id)).pull_number is null,
+        not (devart_private.issue_of_task(t.id)).is_published,
             devart_private.patch_of_turn(t.id),
         p_new.made_by, p_new.is_plain_merge, p_new.triage
     from devart.tasks t where t.id = p_new.task_id

@@ -39,6 +39,7 @@ begin
     return query
     select jsonb_build_object(
             'state', p.state, 'parent', p.parent, 'tree', p.tree, 'files', p.files,
+            'made_at', floor(extract(epoch from p.created_at))::bigint,
             'title', p.title, 'body', p.body, 'branch', i.branch, 'base_ref', u.base_ref,
             'is_on_branch', u.is_on_branch, 'pull_number', i.pull_number,
             'issue_number', i.number, 'commit', p.commit_id, 'commit_message', p.commit_message,
@@ -47,7 +48,7 @@ begin
             'goal', v #> '{goal,status}', 'rival_branches', array(
                 select distinct r.branch
                 from devart.tasks t, devart_private.rival_proposals(t.parent_task_id) r
-                where t.id = p.task_id and i.pull_number is null),
+                where t.id = p.task_id and not i.is_published),
             'is_ready', (devart_private.rule_of_issue(i)).ready is true
                 and not devart_private.misses_goal(v) and v -> 'is_flaky' = 'false'
                 and not v @> '{"is_required": true, "is_verified": false}',
@@ -103,7 +104,9 @@ begin
         select from devart_private.proposals p
         join devart_private.coding_turns u on u.task_id = p.task_id
         where p.id = id and (u.kind = 'trial' or p.files = '[]' and p.merge_commit is null
-            and u.kind = 'redo' and nullif(p.pull_request_title, u.pull_request_title) is null)
+            and u.kind = 'redo'
+            -- A branch has no title.
+            and (p.pull_request_title <> u.pull_request_title) is not true)
     ) then
         perform devart_private.end_as_checked(id);
     else
@@ -200,7 +203,9 @@ begin
     update devart_private.coding_conversations i
     set pull_number = coalesce(pull_number, i.pull_number),
         pull_url = coalesce(pull_url, i.pull_url),
-        pull_state = coalesce(i.pull_state, case when pull_number is not null then 'open' end)
+        pull_state = coalesce(
+            i.pull_state, case when pull_number is not null or i.host = 'git' then 'open' end),
+        pull_checked_at = case when i.host <> 'git' then i.pull_checked_at end
     where i.id = (devart_private.issue_of_task(v_proposal.task_id)).id
     returning jsonb_build_object('commit', commit_id, 'branch', i.branch,
         'pull_number', i.pull_number, 'pull_url', i.pull_url) into v_result;

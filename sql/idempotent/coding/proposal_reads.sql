@@ -5,7 +5,8 @@ returns jsonb language sql stable
 set search_path = pg_catalog, pg_temp as $$
     select jsonb_build_object(
         'assignment_id', (devart_private.assignment_of_issue(p_issue.id)).id,
-        'repository', p_issue.name, 'number', p_issue.number, 'title', p_issue.title,
+        'repository', p_issue.name, 'host', p_issue.host, 'number', p_issue.number,
+        'title', p_issue.title,
         'url', p_issue.url, 'conversation', p_issue.conversation, 'branch', p_issue.branch,
         'pull_number', p_issue.pull_number, 'pull_url', p_issue.pull_url,
         'pull_state', p_issue.pull_state, 'cost_usd', coalesce(sum(c.total_usd), 0),
@@ -98,7 +99,7 @@ begin
                 from devart_private.coding_turns u join devart.tasks f on f.id = u.task_id
                 where u.issue_id = v_issue.id order by u.created_at, u.task_id limit 1),
             'requests', devart_private.requests_answered(t.id),
-            'parent', p.parent, 'commit', p.commit_id, 'digest', p.digest,
+            'parent', p.parent, 'tree', p.tree, 'commit', p.commit_id, 'digest', p.digest,
             'approval_id', p.approval_id, 'opens_pull_request', p.opens_pull_request,
             'additions', coalesce((p.arguments ->> 'added_lines')::bigint, 0),
             'deletions', coalesce((p.arguments ->> 'deleted_lines')::bigint, 0),
@@ -108,6 +109,11 @@ begin
             'left_out', p.left_out, 'commit_message', p.commit_message, 'reply', p.reply,
             'pull_request_title', p.pull_request_title, 'edited_by', p.edited_by,
             'merge_commit', p.merge_commit, 'dropped_paths', p.dropped_paths,
+            'models', array(
+                select distinct m.model_used from devart_private.coding_turns u
+                join devart.model_calls m on m.task_id = u.task_id
+                where u.issue_id = v_issue.id and u.created_at <= p.created_at
+                  and m.outcome = 'succeeded' and p.made_by <> 'script' order by 1),
             'made_by', p.made_by, 'changes_workflows', devart_private.changes_workflows(p.id),
             'labels', coalesce(p.triage -> 'labels', '[]'),
             'reviewers', coalesce(p.triage -> 'reviewers', '[]'),

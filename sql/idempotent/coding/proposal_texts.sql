@@ -49,9 +49,9 @@ begin
     -- A default title describes the old files, so it is made again.
     select coalesce(
         p_new.title, nullif(v_old.title, devart_private.title_of_files(v_old.files)), case
-        when i.pull_number is null and i.number is null
+        when not i.is_published and i.number is null
             then devart_private.title_of_files(p_new.files)
-        when i.pull_number is null then left(i.title, 200)
+        when not i.is_published then left(i.title, 200)
         when u.kind = 'update' then 'Merge the base branch'
         when u.kind = 'redo' then 'Follow the revised instructions'
         when u.kind = 'checks' then 'Fix the failed checks' else 'Address the feedback' end)
@@ -89,7 +89,7 @@ declare
         select devart_private.instructions_of_turn(u)
         from devart_private.coding_turns u
         join devart_private.coding_conversations i on i.id = u.issue_id
-        where u.task_id = p_new.task_id and (i.pull_number is null or u.kind = 'redo'));
+        where u.task_id = p_new.task_id and (not i.is_published or u.kind = 'redo'));
 begin
     p_new.triage := nullif(jsonb_strip_nulls(jsonb_build_object(
         'labels', v_given -> 'labels', 'reviewers', v_given -> 'reviewers')), '{}');

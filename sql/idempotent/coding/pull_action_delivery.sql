@@ -40,7 +40,8 @@ set search_path = pg_catalog, pg_temp as $$
         'is_resumed', a.action = 'close' and not devart_private.is_abandoned(i.id),
         'awaits_publication', exists (
             select from devart_private.commits_of_issue(i.id) c join devart_private.outbox o
-                on o.topic = 'github.publish' and o.payload ->> 'id' = c.id::text
+                on o.topic in ('github.publish', 'git.publish')
+                    and o.payload ->> 'id' = c.id::text
             where a.action = 'close' and o.buried_at is null))
     from devart_private.pull_actions a
     join devart_private.coding_conversations i on i.id = a.issue_id
@@ -187,7 +188,8 @@ begin
         pull_state = coalesce(i.pull_state, case when pull_number is not null then 'open' end)
     where i.id = v_issue.id;
     perform devart_private.set_pull_state(v_issue.id, 'closed', null)
-    where v_action.action = 'close' and outcome = 'done' and pull_number is not null
+    where v_action.action = 'close' and outcome = 'done'
+      and (pull_number is not null or v_issue.host = 'git' and v_issue.is_published)
       and v_issue.pull_state is distinct from 'merged';
     update devart_private.pull_actions a set is_attempted = true where a.id = id;
     perform devart_private.end_pull_action(id, case

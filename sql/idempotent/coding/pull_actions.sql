@@ -90,7 +90,7 @@ returns text language sql
 set search_path = pg_catalog, pg_temp as $$
     select case when not devart_private.message_about_issue(
         'github.pull', p_issue, jsonb_build_object('id', p_id)
-    ) then devart_private.why_github_is_unavailable() end
+    ) then devart_private.why_bridge_is_unavailable(p_issue.host) end
 $$;
 
 -- Ends the actions whose messages are gone, so that they can be asked for again.
@@ -100,7 +100,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     perform devart_private.end_pull_action(
         a.id, case a.state when 'sent' then 'unknown' else 'refused' end,
-        'Its message to the GitHub bridge was deleted or dead-lettered.')
+        'Its message to the bridge was deleted or dead-lettered.')
     from devart_private.pull_actions a
     where a.issue_id = p_issue_id and a.state in ('queued', 'sent')
       and not devart_private.is_action_open(a);
@@ -141,7 +141,8 @@ begin
     insert into devart_private.pull_actions as a (
         id, issue_id, action, state, head, method, requested_by, service_key, order_id, base_key)
     select v_id, p_issue.id, p_request.action,
-        case p_request.action when 'update' then 'done' when 'merge' then 'waiting' else 'queued' end,
+        case p_request.action when 'update' then 'done' when 'merge' then 'waiting'
+            else 'queued' end,
         v_pull ->> 'head', case when m then p_request.method end, p_request.requested_by,
         p_request.service_key, p_request.order_id,
         case when m then devart_private.base_key(p_issue, v_pull ->> 'base') end
@@ -159,7 +160,7 @@ create or replace function devart_private.close_conversation(
 returns text language plpgsql
 set search_path = pg_catalog, pg_temp as $$
 declare
-    v_problem constant text := case when p_issue.pull_number is not null
+    v_problem constant text := case when p_issue.is_published
         or exists (select from devart_private.commits_of_issue(p_issue.id))
         then devart_private.queue_pull_action(p_issue, p_request) end;
 begin
@@ -225,7 +226,7 @@ begin
         from devart_private.try_pull_action(v_issue, v_close, false) why
         where why is not null;
     end if;
-    perform devart_private.advance_merge(v_issue) where v_issue.pull_number is not null;
+    perform devart_private.advance_merge(v_issue) where v_issue.is_published;
 end
 $$;
 
@@ -264,11 +265,15 @@ begin
     return jsonb_build_object('accepted', v_problem is null, 'message', coalesce(v_problem, format(
         case action
             when 'ready' then 'devart will mark #%s ready for review.'
-            when 'update' then 'A turn will merge the base into #%s.'
+            when 'update' then case v_issue.host when 'git'
+                then 'A turn will merge the base into its branch.'
+                else 'A turn will merge the base into #%s.' end
             when 'merge' then case when v_will_try
                 then 'Its base has moved. devart will merge #%s if a runner''s trial passes.'
                 else 'devart will merge #%s.' end
-            else case when v_issue.pull_number is null then 'devart will cancel the assignment.'
+            else case when not v_issue.is_published then 'devart will cancel the assignment.'
+                when v_issue.host = 'git'
+                    then 'devart will cancel the assignment and delete its branch.'
                 else 'devart will cancel the assignment and close #%s.' end end,
         v_issue.pull_number)));
 end

@@ -86,7 +86,8 @@ begin
     perform devart_private.end_lost_actions(p_issue.id);
     perform devart_private.advance_merge(p_issue);
     v_problem := devart_private.advance_merge_order(p_issue);
-    v_state := devart_private.judge_pull(devart_private.merge_facts(p_issue, null, null)) ->> 'state';
+    v_state :=
+        devart_private.judge_pull(devart_private.merge_facts(p_issue, null, null)) ->> 'state';
     update devart_private.pull_readings r
     set order_problem = v_problem, state = v_state,
         state_since = case when r.state = v_state then r.state_since else now() end
@@ -157,8 +158,8 @@ begin
 end
 $$;
 
--- A failure on the base ends the standing order, and a pass lets it widen. The checks get as long to
--- start as any others.
+-- A failure on the base ends the standing order, and a pass lets it widen. The checks get as long
+-- to start as any others.
 create or replace function devart_private.follow_base_checks(
     p_issue devart_private.coding_conversations, p_commit text, p_checks jsonb
 )

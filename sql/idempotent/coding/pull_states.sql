@@ -56,7 +56,7 @@ set search_path = pg_catalog, pg_temp as $$
 begin
     return p_action.state = 'waiting' or p_action.state in ('queued', 'sent') and exists (
         select from devart_private.outbox o
-        where o.topic = 'github.pull' and o.buried_at is null
+        where o.topic in ('github.pull', 'git.pull') and o.buried_at is null
           and o.payload ->> 'id' = p_action.id::text);
 end
 $$;
@@ -82,6 +82,11 @@ begin
             then v_reading.pull end,
         'checks', v_reading.checks, 'base', v_made.base, 'is_own', v_reading.is_own is true,
         'quiet_seconds', coalesce(extract(epoch from v_reading.read_at - v_reading.quiet_since), 0),
+        'branch', case when p_issue.host = 'git' then jsonb_build_object(
+            'name', p_issue.branch, 'link', p_issue.pull_url, 'problem', p_issue.branch_problem,
+            'is_in_folder', exists (
+                select from devart_private.git_repositories g
+                where g.id::text = p_issue.repository and g.location ^@ '/')) end,
         'has_open_turn', exists (select from devart_private.open_turns(p_issue.id)),
         'checks_have_used_their_turns', case when v_reading.checks -> 'failed' <> '[]'
             then devart_private.checks_have_used_their_turns(p_issue.id) else false end,

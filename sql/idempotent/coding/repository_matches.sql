@@ -5,9 +5,9 @@ create or replace function devart_private.repositories_like(p_patterns jsonb)
 returns table (id bigint) language sql stable
 set search_path = pg_catalog, pg_temp set standard_conforming_strings = on as $$
     select g.id from jsonb_array_elements_text(p_patterns) p
-    join devart_private.github_repositories g on lower(g.name) = lower(p)
+    join devart_private.listed_repositories g on lower(g.name) = lower(p)
     union
-    select g.id from devart_private.github_repositories g
+    select g.id from devart_private.listed_repositories g
     where lower(g.name) like any (array(
         select devart_private.star_to_like(lower(p))
         from jsonb_array_elements_text(p_patterns) p where strpos(p, '*') > 0))
@@ -52,7 +52,7 @@ set search_path = pg_catalog, pg_temp as $$
         select e from jsonb_array_elements_text(nullif(p_selection -> 'except', 'null')) e
         where strpos(e, '*') = 0 and not case
             when devart_private.knows_repository(p_project_id, e) then exists (
-                select from devart_private.github_repositories g where lower(g.name) = lower(e)
+                select from devart_private.listed_repositories g where lower(g.name) = lower(e)
                 union all
                 select from devart_private.former_repository_names f where f.name = lower(e))
             else devart_private.knows_repository(p_project_id, split_part(e, '/', 1) || '/*') end)
@@ -68,9 +68,9 @@ set search_path = pg_catalog, pg_temp as $$
 declare
     v_unknown constant text[] := devart_private.unknown_exceptions(p_selection, p_project_id);
 begin
-    if v_unknown <> '{}' and exists (
+    if v_unknown <> '{}' and (exists (
         select from devart_private.github_bridge b where b.repositories_listed_at is not null
-    ) then
+    ) or exists (select from devart_private.git_repositories)) then
         perform devart_private.refuse_argument(p_field, format(
             'The list `except` names %s, which the GitHub bridge has never listed under a work '
             'rule of this project. Correct or remove the name. For a repository that does not '
@@ -92,7 +92,7 @@ set search_path = pg_catalog, pg_temp as $$
             select distinct lower(split_part(p, '/', 1))
             from jsonb_array_elements_text(p_selection -> 'match') p) o (owner)
         where not exists (
-            select from devart_private.github_repositories g
+            select from devart_private.listed_repositories g
             where lower(g.name) ^@ (o.owner || '/')
               and devart_private.knows_repository(p_project_id, g.name)))
 $$;
@@ -110,7 +110,7 @@ set search_path = pg_catalog, pg_temp set enable_seqscan = on set enable_hashjoi
 begin
     if not exists (
         select from devart_private.github_bridge b where b.repositories_listed_at is not null
-    ) then
+    ) and not exists (select from devart_private.git_repositories) then
         perform devart_private.refuse_argument('repositories', 'The GitHub bridge has not listed '
             'the repositories yet. To see whether it runs: devart status', '55000');
     end if;
@@ -132,14 +132,14 @@ begin
         when g.is_archived then 'archived'
         when g.is_fork then 'fork'
         when g.is_read_only then 'read_only' end
-    from chosen c join devart_private.github_repositories g on g.id = c.id,
+    from chosen c join devart_private.listed_repositories g on g.id = c.id,
         devart_private.rule_of_repository(g.name, 'work') r
     where (p_sees_all or r.project_id = p_project_id)
       and (p_selection ->> 'topic' is null or lower(p_selection ->> 'topic') = any (g.topics))
     union all
     select n.written, null from named n
     where not exists (
-            select from devart_private.github_repositories g
+            select from devart_private.listed_repositories g
             where lower(g.name) = n.name
               and (p_sees_all or devart_private.knows_repository(p_project_id, g.name)))
       and n.name not in (select lower(e) from jsonb_array_elements_text(p_selection -> 'except') e);
@@ -184,7 +184,7 @@ begin
                 'pull_request', devart_private.pull_request_json(i)) order by t.id) as list
             from devart_private.assignments a join devart.tasks t on t.id = a.task_id
             join devart_private.coding_conversations i on i.id = a.issue_id
-            left join devart_private.github_repositories g on g.id::text = i.repository
+            left join devart_private.listed_repositories g on g.id::text = i.repository
             where i.project_id = v_project_id and not t.payload ? 'dry_run'
               and (t.status <> all (devart_private.finished_statuses()) or i.pull_state = 'open')
             group by 1
@@ -200,7 +200,8 @@ begin
             'unknown_except', devart_private.unknown_exceptions(v_selection, v_viewer),
             'warning', devart_private.sso_problem(v_viewer, v_selection),
             'is_refreshing', v_is_refreshing,
-            'listed_at', (select b.repositories_listed_at from devart_private.github_bridge b))
+            'listed_at', coalesce(
+                (select b.repositories_listed_at from devart_private.github_bridge b), now()))
         from devart_private.selected_repositories(
             v_project_id, v_selection, p_sees_all => v_viewer is null) s
         left join open_work o on o.name = lower(s.name));

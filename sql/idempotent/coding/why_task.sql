@@ -9,7 +9,8 @@ set search_path = pg_catalog, pg_temp as $$
             when v.summary ->> 'mover' = 'user' or s is null then '[{"kind": "people"}]'
             else '[{"kind": "time"}]' end,
         'why', case when s is not null then concat_ws(' ',
-                format('Pull request #%s: %s.', v.summary #> '{pull_request,number}',
+                format('%s: %s.',
+                    devart_private.name_of_pull(devart_private.issue_of_assignment(p_task.id)),
                     replace(s ->> 'state', '_', ' ')),
                 rtrim(s ->> 'reason', '.') || '.', 'It waits for ' || (s ->> 'waits_for') || '.')
             when c.turns is not null then 'Waiting for its turn to finish.'

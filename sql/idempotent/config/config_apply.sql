@@ -73,6 +73,11 @@ begin
         perform devart.delete_policy(v_name);
     when v_kind = 'policies' then
         perform devart.set_policy(v_name, p_new);
+    when v_kind = 'repositories' and p_new is null then
+        perform devart.remove_repository(v_name);
+    when v_kind = 'repositories' then
+        perform devart.add_repository(p_new ->> 'location', v_name, p_new ->> 'base',
+            array(select jsonb_array_elements_text(p_new -> 'push_options')));
     when v_kind = 'webhooks' then
         perform devart_private.put_config_webhook(v_name, p_old, p_new);
     when v_kind = 'budget_defaults' then
@@ -170,7 +175,8 @@ declare
         from devart_private.config_plan(v_before, p_entries, p_prune, null) c);
     v_after jsonb;
 begin
-    perform devart_private.put_config_entries(p_entries, p_prune, '{projects,settings}');
+    perform devart_private.put_config_entries(p_entries, p_prune,
+        '{projects,settings,repositories}');
     perform devart_private.put_config_entries(
         p_entries, p_prune, '{archived,prompt_role,retention,groups,tool_rules,policies,webhooks}');
     perform devart_private.lock_config_money(

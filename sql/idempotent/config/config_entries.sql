@@ -29,7 +29,8 @@ set search_path = pg_catalog, pg_temp as $$
     from devart_private.config_members(p_config) m, devart_private.config_kind(m.path) k (kind)
     where k.kind = any (case cardinality(m.path) % 2
         when 0
-        then '{settings,projects,models,deployments,groups,tool_rules,policies,webhooks}'::text[]
+        then '{settings,projects,models,deployments,groups,tool_rules,policies,webhooks,
+            repositories}'::text[]
         else '{prompt_role,archived,budget,budget_defaults,limits,retention,fallback,shared_with}'
     end)
 $$;
@@ -45,6 +46,7 @@ begin
     return case devart_private.config_kind(p_path)
         when 'prompt_role' then '"viewer"'
         when 'archived' then 'false'
+        when 'repositories' then '{"push_options": []}'
         when 'models' then jsonb_build_object('upstream', p_path[2])
         when 'deployments' then '{"weight": 1}'
         when 'budget' then '{"period": "none", "time_zone": "UTC", "hard_limit": true,

@@ -97,6 +97,10 @@ set search_path = pg_catalog, pg_temp set jit = off as $$
         select array['settings', d.key], devart_private.setting(d.key)
         from devart_private.config_settings() d
         union all
+        select array['repositories', g.name], jsonb_build_object(
+            'location', g.location, 'base', g.base, 'push_options', g.push_options)
+        from devart_private.git_repositories g
+        union all
         select u.path, devart_private.config_of_model(m)
         from subject u join devart.models m on m.id = u.id
         union all

@@ -17,6 +17,12 @@ select jsonb '{
       "type": "object", "additionalProperties": false, "properties": {
         "budget": {"$ref": "#/definitions/budget"}, "limits": {"$ref": "#/definitions/limits"},
         "shared_with": {"$ref": "#/definitions/shared_with"}}}},
+    "repositories": {"type": "object",
+        "description": "Folders and remotes. Each key is OWNER/NAME.",
+      "additionalProperties": {
+        "type": "object", "additionalProperties": false, "required": ["location"], "properties": {
+          "location": {"type": "string"}, "base": {"type": "string"},
+          "push_options": {"type": "array", "items": {"type": "string"}}}}},
     "projects": {"type": "object", "additionalProperties": {"$ref": "#/definitions/project"}}},
   "definitions": {
     "usd": {"type": "number", "minimum": 0, "exclusiveMaximum": 1000000000000},

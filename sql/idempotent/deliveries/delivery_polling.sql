@@ -4,21 +4,23 @@
 -- For the bridge: stores how it is connected, and returns its progress in the delivery log. A null
 -- is_polling or polled_until keeps the stored one.
 create or replace function devart_private.report_github_bridge(
-    credential text, is_demo boolean, is_polling boolean, polled_until timestamptz
+    credential text, is_demo boolean, is_polling boolean, polled_until timestamptz,
+    host text default null
 )
 returns devart_private.github_bridge language sql security definer
 set search_path = pg_catalog, pg_temp as $$
     insert into devart_private.github_bridge as b (
-        credential, is_demo, is_polling, polling_since, polled_until)
+        credential, is_demo, is_polling, polling_since, polled_until, host)
     values (
         credential, is_demo, is_polling is true,
         -- GitHub's times can be whole seconds.
-        case when is_polling then date_trunc('second', now()) end, polled_until)
+        case when is_polling then date_trunc('second', now()) end, polled_until, host)
     on conflict (is_only) do update
     set credential = excluded.credential, is_demo = excluded.is_demo, seen_at = now(),
         is_polling = excluded.credential = 'app'
             and coalesce(report_github_bridge.is_polling, b.is_polling),
         polling_since = coalesce(b.polling_since, excluded.polling_since),
+        host = coalesce(excluded.host, b.host),
         polled_until = coalesce(excluded.polled_until, b.polled_until)
     returning b.*
 $$;

@@ -613,6 +613,18 @@ pub const CALLS: &[(&str, &str)] = &[
     ("authenticated", "select devart.create_workflow('{\"name\": \"closed\", \"templates\": [{\"key\": \"k\",
             \"assign\": {\"repository\": \"a/z\", \"prompt\": \"p\"}}]}')"),
     ("authenticated", "select devart.close_campaign('closed')"),
+    ("devart_owner", "select devart_private.enable_topic('git.check'), devart_private.enable_topic('git.checkout')"),
+    ("authenticated", "select devart.add_repository('/f'), devart.add_repository('/g'), devart.repository_at('/f')"),
+    ("devart_owner", "select devart_private.report_git_repository(check_id, 'main', null) from devart_private.git_repositories"),
+    ("authenticated", "select devart.list_repositories()"),
+    ("authenticated", "select devart.remove_repository('local/g'),
+        devart.set_github_rule('local/f', 'work', null, '{assigned}', assignable => true)"),
+    ("authenticated", "select devart.assign('p', 'local/f')"),
+    ("devart_owner", "update devart_private.coding_conversations set pull_state = 'open' where host OPERATOR(pg_catalog.=) 'git'"),
+    ("devart_owner", "select devart_private.branches_to_check(0, 1)"),
+    ("devart_owner", "select devart_private.report_branch(i.id, 'h', '{}'), devart_private.note_obstacle(i.id, 'o')
+        from devart_private.coding_conversations i"),
+    ("authenticated", "select devart.settle_assignment(i.assignment_id, 'merged') from devart.list_issues('local/f', with_assignments => true) i"),
     ("devart_owner", "select devart_private.advance_changed_assignments(100)"),
     ("devart_owner", "select devart_private.set_turn_commit(t.id, 'c', 'main', false, null, false,
             repository_id => 9, repository_name => 'a/z')

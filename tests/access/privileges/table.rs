@@ -136,6 +136,17 @@ pub const MAY: &[(&str, &str)] = &[
     ),
     ("select devart.order_merges('campaign')", "--++----++-"),
     (
+        "select devart.settle_assignment('{on_branch}', 'merged')",
+        "--++----++-",
+    ),
+    ("select devart.list_repositories()", "--++----++-"),
+    ("select devart.repository_at('/src/shop')", "--++----++-"),
+    ("select devart.add_repository('/src/new')", "---+-------"),
+    (
+        "select devart.remove_repository('local/unused')",
+        "---+-------",
+    ),
+    (
         r#"select devart.revise_campaign('revised', '{"note": "n"}')"#,
         "--++----++-",
     ),

@@ -41,6 +41,7 @@ async fn paths(world: &World) -> Result<Vec<String>> {
                 "assignments/problems",
                 "assignments/problems?repository=a/b",
             )
+            .replace("repositories/at", "repositories/at?location=/src/shop")
             .replace("{id}/campaign", &format!("{campaign}/campaign"))
             .replace("{version}", "1.0.0")
             .replace("{short_id}", &agent[agent.len() - 8..]);

@@ -207,6 +207,31 @@ pub const MAY: &[(&str, &str, &str, &str)] = &[
     ),
     ("POST", "/api/campaigns/campaign/close", "", "--++----++-"),
     (
+        "POST",
+        "/api/assignments/{on_branch}/settle",
+        r#"{"outcome": "merged"}"#,
+        "--++----++-",
+    ),
+    ("GET", "/api/repositories", "", "--++----++-"),
+    (
+        "GET",
+        "/api/repositories/at?location=/src/shop",
+        "",
+        "--++----++-",
+    ),
+    (
+        "POST",
+        "/api/repositories",
+        r#"{"location": "/src/new"}"#,
+        "---+-------",
+    ),
+    (
+        "DELETE",
+        "/api/repositories?name=local/unused",
+        "",
+        "---+-------",
+    ),
+    (
         "GET",
         "/api/workflow-runs/{campaign}/campaign",
         "",

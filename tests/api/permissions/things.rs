@@ -61,6 +61,12 @@ pub async fn make(db: &Database, agent_id: Uuid, line: &str) -> Result<Things> {
             assign.fetch_one(&db.owner).await?.to_string(),
         ));
     }
+    if names(&["{on_branch}", "local/unused", "/src/new"]) {
+        things.push((
+            "{on_branch}",
+            crate::support::github::on_branch(&db.owner).await?,
+        ));
+    }
     if names(&["{campaign}", "/api/campaigns/"]) {
         let start = sqlx::query_scalar::<_, Uuid>(crate::support::github::CAMPAIGN);
         things.push(("{campaign}", start.fetch_one(&db.owner).await?.to_string()));

@@ -261,7 +261,12 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
     ),
     (
         "cancel assignments, or start turns of one with a pull request (github::bridge::work::merges)",
-        &["act_on_assignment", "close_campaign", "order_merges"],
+        &[
+            "act_on_assignment",
+            "close_campaign",
+            "order_merges",
+            "settle_assignment",
+        ],
     ),
     ("only reads its task", &["gateway_token"]),
     (
@@ -344,6 +349,8 @@ pub const NO_STEPS: &[(&str, &[&str])] = &[
             "create_service_account",
             "create_slack_link_code",
             "create_telegram_link_code",
+            "add_repository",
+            "remove_repository",
             "delete_github_rule",
             "delete_knowledge",
             "delete_service_account",

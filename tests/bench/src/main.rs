@@ -68,6 +68,7 @@ enum Scenario {
     Webhooks,
     Issues,
     Campaigns,
+    Folders,
     Memory,
     Workflow,
     Knowledge,
@@ -189,6 +190,7 @@ async fn run(
         Scenario::Campaigns => {
             scenarios::campaigns::run(cluster, 20 * seconds.min(10), report).await
         }
+        Scenario::Folders => scenarios::folders::run(cluster, 20 * seconds.min(10), report).await,
         Scenario::Memory => scenarios::memory::run(cluster, report).await,
         Scenario::Workflow => scenarios::workflow::run(cluster, seconds, report),
         Scenario::Knowledge => scenarios::knowledge::run(cluster, seconds, report),

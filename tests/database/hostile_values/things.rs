@@ -35,6 +35,7 @@ impl Things {
         sqlx::query(crate::support::github::CAMPAIGN)
             .execute(&db.owner)
             .await?;
+        crate::support::github::on_branch(&db.owner).await?;
         let named: Vec<(String, Value)> = sqlx::query_as(include_str!("named.sql"))
             .fetch_all(&db.owner)
             .await?;

@@ -44,10 +44,13 @@ impl World {
             .await?
             .expect(201);
         let held = claim(&db.owner, agent.id).await?.context("a task")?;
-        // The bridge is shared, and filling B enables it.
-        sqlx::query("select devart_private.enable_topic('github.checkout')")
-            .execute(&db.owner)
-            .await?;
+        // The bridges are shared, and filling B enables them.
+        sqlx::query(
+            "select devart_private.enable_topic(t)
+             from unnest('{github.checkout,git.check,git.checkout}'::text[]) t",
+        )
+        .execute(&db.owner)
+        .await?;
         sqlx::query(
             "insert into devart_private.github_bridge (credential, repositories_listed_at)
              values ('token', now())",

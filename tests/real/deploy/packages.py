@@ -47,7 +47,7 @@ with Scratch() as scratch:
     run(*root, "sh", "-c", "apt-get update && apt-get install -y --no-install-recommends systemd")
     run(*root, "sh", "-c", "! command -v cargo && apt-get install -y /dist/*.deb")
     run(*root, "sh", "-c", "! command -v devart-dev")
-    run(*root, "sh", "-c", "tar -xf /dist/*.tar.gz -C /opt --strip-components=1")
+    run(*root, "sh", "-c", "tar -xf /dist/devart-[0-9]*.tar.gz -C /opt --strip-components=1")
     assert run(*root, "/opt/bin/devart", "--version") == f"devart {VERSION}"
 
     scratch.start(

@@ -3,6 +3,7 @@
 mod campaign;
 mod crashes;
 mod evidence;
+mod git;
 mod goals;
 mod guide;
 mod merges;
@@ -44,6 +45,7 @@ fn assert_has(text: &str, parts: &[&str]) {
 pub struct Site {
     bridge: Option<GithubBridge>,
     bridge_bind: String,
+    git_bridge: Option<git::Bridge>,
     api: Api,
     _gateway: Gateway,
     provider: MockProvider,
@@ -56,6 +58,18 @@ pub struct Site {
 impl Site {
     /// The user's clone, with these files, is `shop` in `home`. `programs` is added to `PATH`.
     pub async fn start(home: Folder, programs: &Path, files: Value) -> Result<Self> {
+        let mut site = Self::without_bridge(home, programs).await?;
+        site.start_bridge()?;
+        site.push_and_clone(files)?;
+        site.until("select credential = 'token' from devart_private.github_bridge")
+            .await;
+        site.until("select devart_private.setting('outbox_topics') ? 'github.checkout'")
+            .await;
+        Ok(site)
+    }
+
+    /// The API expects the bridge of either host at `bridge_bind`.
+    async fn without_bridge(home: Folder, programs: &Path) -> Result<Self> {
         let (postgres, provider) = (cluster::durable().await?, MockProvider::start(0).await?);
         let openai = [
             ("GATEWAY_PROVIDER_OPENAI_URL", provider.url.as_str()),
@@ -68,13 +82,15 @@ impl Site {
         let variables = [
             ("GATEWAY_URL", gateway.url.as_str()),
             ("API_GITHUB_BRIDGE_URL", &bridge_url),
+            ("API_GIT_BRIDGE_URL", &bridge_url),
             ("GITHUB_WEBHOOK_SECRET", ""),
         ];
         let devart = program::path("devart")?;
         let folders = [&devart, Path::new(env!("CARGO"))].map(Path::parent);
         let folders = folders.into_iter().flatten().chain([programs]);
-        let mut site = Self {
+        let site = Self {
             bridge: None,
+            git_bridge: None,
             bridge_bind,
             api: Api::start_with(&postgres.authenticator_url(DATABASE), &variables).await?,
             _gateway: gateway,
@@ -89,13 +105,8 @@ impl Site {
         };
         let record = cli::clone_record(&site.postgres.url(DATABASE), &site.api);
         site.home.write("devart/.devart/env", record)?;
-        site.start_bridge()?;
-        site.push_and_clone(files)?;
+        std::fs::create_dir(site.home.path("shop"))?;
         site.sql("select devart_private.put_user('ada@example.org', null, 'admin')")?;
-        site.until("select credential = 'token' from devart_private.github_bridge")
-            .await;
-        site.until("select devart_private.setting('outbox_topics') ? 'github.checkout'")
-            .await;
         Ok(site)
     }
 
@@ -120,7 +131,6 @@ impl Site {
         self.github
             .act(json!({"action": "push", "repository": REPOSITORY, "files": files}))?;
         let hosted = self.git("rev-parse --absolute-git-dir")?;
-        std::fs::create_dir(self.home.path("shop"))?;
         let (owner, name) = REPOSITORY.split_once('/').unwrap_or_default();
         self.sh(&format!(
             "git clone -q {hosted} .; git remote set-url origin work:team/{name}.git

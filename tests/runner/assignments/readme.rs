@@ -1,4 +1,4 @@
-//! The README's five commands.
+//! The five commands of the guide for GitHub.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
@@ -45,12 +45,9 @@ async fn follow(home: Folder, codex: &Path, prompt: &str) -> Result<(Site, tokio
         concat!("tests", "/total.rs"): "#[test] fn is_positive() { assert!(shop::TOTAL > 0.0) }\n",
     });
     let site = Site::start(home, codex, files).await?;
-    let readme = blocks(include_str!("../../../README.md"));
-    let block = readme.iter().find(|it| it.1.contains("devart assign"));
-    let block = block
-        .context("the README's commands")?
-        .1
-        .replace("\\\n", "");
+    let guide = blocks(include_str!("../../../docs/guides/assignments.md"));
+    let block = guide.iter().find(|it| it.1.contains("devart model add"));
+    let block = block.context("the guide's commands")?.1.replace("\\\n", "");
     let [model, rule, check, runner, assign] = Vec::from_iter(block.lines())[..] else {
         panic!("not five commands: {block}");
     };

@@ -1416,6 +1416,47 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/api/assignments/{id}/settle": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Settle an assignment's branch */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["BranchOutcome"];
+                };
+            };
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Assignment"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/api/assignments/problems": {
         parameters: {
             query?: never;
@@ -5543,6 +5584,123 @@ export interface paths {
                 };
             };
         };
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/repositories": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List repositories */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Repositories"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Add a folder or a remote */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": components["schemas"]["NewRepository"];
+                };
+            };
+            responses: {
+                202: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["RepositoryName"];
+                    };
+                };
+            };
+        };
+        /** Remove a folder or a remote */
+        delete: {
+            parameters: {
+                query: {
+                    /** @description `owner/name` */
+                    name: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Removed. */
+                204: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content?: never;
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/api/repositories/at": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Find the repository at a location */
+        get: {
+            parameters: {
+                query: {
+                    /** @description An absolute path, or an HTTPS or SSH URL without a password. */
+                    location: string;
+                };
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["RepositoryName"];
+                    };
+                };
+            };
+        };
+        put?: never;
         post?: never;
         delete?: never;
         options?: never;
@@ -13156,6 +13314,13 @@ export interface components {
         };
         /** @description Bytes in readable form: a string for text, otherwise an object with the bytes in base64. */
         Action: components["schemas"]["Written"];
+        /** @description Whether an action is allowed. */
+        ActionDecision: {
+            /** @description Whether it fits the state, so that a page offers it. It may still be refused. */
+            is_offered: boolean;
+            /** @description Why it is refused. Null if it is allowed. */
+            refusal: string | null;
+        };
         /**
          * @description The kind of action that needs approval during a task.
          * @enum {string}
@@ -13494,7 +13659,7 @@ export interface components {
             user_id: string | null;
         };
         /** @description A task that asks a coding agent for one pull request. */
-        Assignment: {
+        Assignment: components["schemas"]["AssignmentSummary"] & {
             /** @description Null for the default branch. */
             base: string | null;
             branch: string;
@@ -13503,53 +13668,27 @@ export interface components {
             campaign: string | null;
             /** @description Whether it takes a message. */
             can_continue: boolean;
-            /** @description The cost of all `turns`. */
-            cost_usd: components["schemas"]["Usd"];
             created_at: components["schemas"]["Timestamp"];
             dry_run: boolean;
-            /** @description Why it failed, or was cancelled or skipped. */
-            error: string | null;
             finished_at: components["schemas"]["Timestamp"] | null;
             /** @description Whether reviews and failed checks reach devart, and so start turns. */
             gets_webhooks: boolean;
             goal: string | null;
-            /** @description Whether its campaign was revised after this work was done. */
-            has_earlier_instructions: boolean;
             has_environment: boolean;
-            /**
-             * Format: uuid
-             * @description The id of its task.
-             */
-            id: string;
-            /** @description Why only a user can move it on, although it is open. */
-            needs_attention: string | null;
             /**
              * Format: uuid
              * @description The assignment that followed its reply.
              */
             next_id: string | null;
-            /**
-             * @description `merged`, `not_needed`, `needed`, `replied`, `declined` or `already_open`. Null while it is
-             *     open, and if it failed or a user cancelled it.
-             */
-            outcome: string | null;
             prompt: string;
-            pull_request: components["schemas"]["AssignmentPullRequest"] | null;
-            repository: string;
             /**
              * Format: uuid
              * @description Its campaign's run.
              */
             run_id: string | null;
-            /** @description As in the list of issues. */
-            state: string;
-            status: components["schemas"]["TaskStatus"];
             title: string;
             /** @description The whole conversation, oldest first. */
             turns: components["schemas"]["AssignmentTurn"][];
-            waiting: components["schemas"]["AssignmentWait"] | null;
-            /** @description The check that showed that its repository needs no change. */
-            why_not_needed: string | null;
         };
         /** @description An action on an assignment's pull request. */
         AssignmentAction: {
@@ -13569,11 +13708,31 @@ export interface components {
             /** @description The next step, or the reason for a refusal. */
             message: string;
         };
+        /** @description The decision about each action, and about a message to the agent. */
+        AssignmentActions: {
+            close: components["schemas"]["ActionDecision"];
+            merge: components["schemas"]["ActionDecision"];
+            message: components["schemas"]["ActionDecision"];
+            ready: components["schemas"]["ActionDecision"];
+            redo: components["schemas"]["ActionDecision"];
+            update: components["schemas"]["ActionDecision"];
+        };
         /** @description A message to the agent. */
         AssignmentMessage: {
             /** @description At most 100,000 bytes. */
             message: string;
         };
+        /**
+         * @description Who moves an assignment on: an `agent` or its runner, `devart` itself, the repository's `host`
+         *     with its checks and merges, a `user`, or `other_work` that holds its place or that it depends on.
+         * @enum {string}
+         */
+        AssignmentMover: "agent" | "devart" | "host" | "user" | "other_work";
+        /**
+         * @description How an assignment has ended, unless it failed or a user cancelled it.
+         * @enum {string}
+         */
+        AssignmentOutcome: "merged" | "not_needed" | "needed" | "replied" | "declined" | "already_open" | "already_merged";
         /** @description Something that an assignment would lack. */
         AssignmentProblem: {
             /** @description `rule`, `bridge`, `credential`, `model`, `runner` or `self_approval`. */
@@ -13584,13 +13743,45 @@ export interface components {
             is_blocking: boolean;
             problem: string;
         };
-        /** @description The pull request of an assignment. */
+        /** @description The pull request of an assignment. On the host `git`, its branch stands for one. */
         AssignmentPullRequest: {
-            /** Format: int32 */
-            number: number;
-            /** @description `open`, `closed` or `merged`. */
-            state: string;
+            /**
+             * Format: int32
+             * @description Null on the host `git`.
+             */
+            number: number | null;
+            state: components["schemas"]["PullState"];
+            /** @description On the host `git`, the address that the remote printed after the push. */
             url: string | null;
+        };
+        /**
+         * @description Where an assignment stands. The guide to campaigns has a diagram.
+         * @enum {string}
+         */
+        AssignmentState: "screening" | "waiting" | "queued" | "paused" | "working" | "needs_approval" | "needs_budget" | "needs_attention" | "publishing" | "in_review" | "on_branch" | "branch_gone" | "draft" | "checks_running" | "checks_failed" | "checks_unreadable" | "conflict" | "behind" | "review_required" | "changes_requested" | "changed_by_user" | "blocked" | "ready" | "trial" | "in_merge_queue" | "merging" | "merged" | "closed" | "needed" | "not_needed" | "no_change" | "replied" | "already_open" | "already_merged" | "rejected" | "declined" | "failed" | "cancelled";
+        /**
+         * @description What a user can ask of an assignment.
+         * @enum {string}
+         */
+        AssignmentStep: "ready" | "update" | "merge" | "redo" | "close";
+        /** @description What an assignment and its row in a campaign have in common. */
+        AssignmentSummary: components["schemas"]["AssignmentView"] & {
+            /** @description The cost of all of its turns. */
+            cost_usd: components["schemas"]["Usd"];
+            /** @description Why it failed, or was cancelled or skipped. */
+            error: string | null;
+            host: components["schemas"]["RepositoryHost"];
+            /**
+             * Format: uuid
+             * @description The id of its task.
+             */
+            id: string;
+            outcome: components["schemas"]["AssignmentOutcome"] | null;
+            pull_request: components["schemas"]["AssignmentPullRequest"] | null;
+            repository: string;
+            status: components["schemas"]["TaskStatus"];
+            /** @description The check that showed that its repository needs no change. */
+            why_not_needed: string | null;
         };
         /** @description A turn of an assignment's conversation, with its last proposal. */
         AssignmentTurn: {
@@ -13624,17 +13815,39 @@ export interface components {
             /** Format: uuid */
             task_id: string;
         };
+        /** @description Where an assignment stands, and what can move it on. */
+        AssignmentView: {
+            actions: components["schemas"]["AssignmentActions"];
+            /** Format: int64 */
+            additions: number | null;
+            /** Format: int64 */
+            deletions: number | null;
+            /** @description Why a command that follows it fails. */
+            failure: string | null;
+            /**
+             * Format: int64
+             * @description The size against the base. Null for a rejected or closed change.
+             */
+            files: number | null;
+            /** @description Whether its campaign was revised after this work was done, and it has not been sent back. */
+            has_earlier_instructions: boolean;
+            mover: components["schemas"]["AssignmentMover"] | null;
+            /** @description Why only a user can move it on, although it is open. */
+            needs_attention: string | null;
+            next_action: components["schemas"]["AssignmentStep"] | null;
+            /** @description The most exact state, such as `conflict` for one that is `in_review`. */
+            shown_state: components["schemas"]["AssignmentState"];
+            /** @description That of its conversation, as in the list of issues. */
+            state: components["schemas"]["AssignmentState"];
+            verdict: components["schemas"]["Verdict"] | null;
+            waiting: components["schemas"]["AssignmentWait"] | null;
+        };
         /** @description What an open assignment waits for. It has none while an agent works. */
         AssignmentWait: {
             reason: string | null;
-            since: components["schemas"]["Timestamp"] | null;
-            /**
-             * @description Before a pull request: `screening`, `waiting` for a place, `queued`, `needs_approval`, `needs_budget` or
-             *     `publishing`. With one: `draft`, `checks_running`, `checks_failed`, `checks_unreadable`,
-             *     `conflict`, `behind`, `review_required`, `changes_requested`, `changed_by_user`, `blocked`,
-             *     `ready`, `in_merge_queue`, `merging`, or `in_review` until the bridge has read it.
-             */
-            state: string;
+            /** Format: date-time */
+            since: string | null;
+            state: components["schemas"]["AssignmentState"];
             /** @description The user or the system that can move it on. */
             waits_for: string | null;
         };
@@ -13688,6 +13901,11 @@ export interface components {
         /** @description The billing users, by email address. */
         BillingUsers: {
             items: components["schemas"]["BillingUser"][];
+        };
+        /** @description A user's word about a branch on the host `git`. */
+        BranchOutcome: {
+            /** @description `merged` or `declined`. */
+            outcome: string;
         };
         /**
          * @description A service that connects devart to an external system. It is down if it has topics but no
@@ -13872,9 +14090,7 @@ export interface components {
             workflow: string;
         };
         /** @description A row of a campaign's table. */
-        CampaignAssignment: {
-            /** Format: int64 */
-            additions: number | null;
+        CampaignAssignment: components["schemas"]["AssignmentSummary"] & {
             /**
              * Format: uuid
              * @description Its pending approval: for its proposal, for more budget, for a tool call or to start.
@@ -13882,22 +14098,13 @@ export interface components {
             approval_id: string | null;
             /** @description Whether its change touches `.github/workflows`. */
             changes_workflows: boolean;
-            cost_usd: components["schemas"]["Usd"];
-            /** Format: int64 */
-            deletions: number | null;
             /**
              * Format: int64
              * @description How many existing test files and test settings its branch changes.
              */
             edited_tests: number;
-            /** @description Why it failed, or was cancelled or skipped. */
-            error: string | null;
-            /** Format: int64 */
-            files: number | null;
             /** @description `met`, `failed` or `not_run`, for its last proposal or else on the base. Null without a goal. */
             goal: string | null;
-            /** @description Whether the campaign was revised after this work was done. */
-            has_earlier_instructions: boolean;
             /** @description Whether it failed only in tests that also fail without the change. */
             has_no_new_failures: boolean;
             /** @description Whether `proposal_id` is a diff that a dry run has kept. */
@@ -13906,8 +14113,6 @@ export interface components {
             has_voted: boolean;
             /** @description Whether `approval_id` is that of its proposal. */
             has_waiting_diff: boolean;
-            /** Format: uuid */
-            id: string;
             /** @description Whether its tree passed only after it had failed. */
             is_flaky: boolean;
             /** @description Whether the verdict is `verified`. */
@@ -13916,13 +14121,8 @@ export interface components {
             key: string;
             /** @description Who made its change: `script`, `agent` or `both`. */
             made_by: string | null;
-            /** @description Why only a user can move it on, although it is open. */
-            needs_attention: string | null;
-            outcome: string | null;
             /** Format: uuid */
             proposal_id: string | null;
-            pull_request: components["schemas"]["AssignmentPullRequest"] | null;
-            repository: string;
             /** Format: uuid */
             run_id: string;
             /**
@@ -13930,20 +14130,13 @@ export interface components {
              *     are verified and change no workflow, the lines around those must be equal too.
              */
             same_change: string | null;
-            /** @description As in the list of issues. */
-            state: string;
-            status: components["schemas"]["TaskStatus"];
             tests: components["schemas"]["CampaignTests"] | null;
             /** Format: uuid */
             turn_id: string | null;
-            verdict: components["schemas"]["Verdict"] | null;
             /** @description `passed`, `failed` or `not_verified`. It follows from the verdict. */
             verification: string | null;
-            waiting: components["schemas"]["AssignmentWait"] | null;
             /** @description Whether `approval_id` is a request for more budget. */
             waits_for_budget: boolean;
-            /** @description The check that showed that its repository needs no change. */
-            why_not_needed: string | null;
         };
         /** @description The campaigns of a project: the open ones, and then the latest. */
         CampaignList: {
@@ -15280,6 +15473,7 @@ export interface components {
             conversation: string;
             /** @description The cost of all turns. */
             cost_usd: components["schemas"]["Usd"];
+            host: components["schemas"]["RepositoryHost"];
             /**
              * Format: int32
              * @description Null for an assignment.
@@ -16405,6 +16599,17 @@ export interface components {
              * @description Not for a tool server.
              */
             tokens_per_minute?: number | null;
+        };
+        /** @description A folder or a remote. It must be within the git bridge's own list of folders and hosts. */
+        NewRepository: {
+            /** @description Defaults to the branch of its `HEAD`. */
+            base?: string | null;
+            /** @description An absolute path, or an HTTPS or SSH URL without a password. */
+            location: string;
+            /** @description `owner/name`. Defaults to `local/NAME` for a folder, and to the end of a remote's path. */
+            name?: string | null;
+            /** @description Sent with each push to a remote, such as `merge_request.create`. */
+            push_options?: string[] | null;
         };
         /** @description New instructions. An omitted member is unchanged, and an empty text removes it. */
         NewRevision: {
@@ -19065,6 +19270,8 @@ export interface components {
             merge_commit: string | null;
             /** @description The message of its turn. */
             message: string | null;
+            /** @description The models that its turn and the earlier ones have called. */
+            models: string[];
             opens_pull_request: boolean;
             parent: string;
             /**
@@ -19087,6 +19294,8 @@ export interface components {
             /** Format: uuid */
             task_id: string;
             title: string;
+            /** @description The id of the proposed tree. */
+            tree: string;
             verification: components["schemas"]["Verification"];
         };
         /** @description New texts for a pending proposal. An omitted text is unchanged. */
@@ -19103,10 +19312,10 @@ export interface components {
         };
         /**
          * @description The first three states are open. A later turn continues a returned or outdated proposal. A dry
-         *     run ends with a previewed one.
+         *     run ends with a previewed one. A checked one only gave a verdict on a published commit.
          * @enum {string}
          */
-        ProposalState: "inspecting" | "pending" | "publishing" | "published" | "returned" | "outdated" | "rejected" | "refused" | "withdrawn" | "previewed";
+        ProposalState: "inspecting" | "pending" | "publishing" | "published" | "returned" | "outdated" | "rejected" | "refused" | "withdrawn" | "previewed" | "checked";
         /** @description A changed path. A deletion has no mode and no blob. */
         ProposedFile: {
             blob?: string | null;
@@ -19197,6 +19406,8 @@ export interface components {
              */
             task_id?: string | null;
         };
+        /** @enum {string} */
+        PullState: "open" | "closed" | "merged";
         /** @description An open question. */
         Question: {
             /** @description The tool's exact arguments. */
@@ -19511,6 +19722,25 @@ export interface components {
              */
             user_id: string | null;
         };
+        /** @description Repositories, by name. */
+        Repositories: {
+            items: components["schemas"]["Repository"][];
+        };
+        /** @description A repository on GitHub, or a folder or a remote that an admin has added. */
+        Repository: {
+            /** @description The branch from which work starts, unless a rule or an assignment names another. */
+            base: string | null;
+            host: components["schemas"]["RepositoryHost"];
+            /** @description Whether a work rule of this project allows assignments in it. */
+            is_assignable: boolean;
+            /** @description The folder or the remote. Only an admin of the installation gets it. */
+            location: string | null;
+            name: string;
+            /** @description Why it was refused. */
+            problem: string | null;
+            push_options: string[];
+            status: components["schemas"]["RepositoryStatus"];
+        };
         /** @description The scripts in `.github/devart.yml` at a turn's `base_commit`. */
         RepositoryEnvironment: {
             /** @description Patterns for the test reports that those commands write. */
@@ -19520,6 +19750,11 @@ export interface components {
             /** @description In the order of the file. */
             verify: components["schemas"]["VerifyCommand"][];
         };
+        /**
+         * @description `git` is a folder, or a remote such as GitLab or Gitea.
+         * @enum {string}
+         */
+        RepositoryHost: "github" | "git";
         /** @description A repository that would get an assignment. */
         RepositoryMatch: {
             name: string;
@@ -19561,6 +19796,11 @@ export interface components {
             /** @description Why repositories may be missing from the list. */
             warning: string | null;
         };
+        /** @description The name of a repository. */
+        RepositoryName: {
+            /** @description Null if devart knows no repository at a location. */
+            name: string | null;
+        };
         /** @description Repositories, as in `assign.repositories` of a workflow. */
         RepositorySelection: {
             except?: string[];
@@ -19568,6 +19808,11 @@ export interface components {
             match: string[];
             topic?: string | null;
         };
+        /**
+         * @description Whether the git bridge can use a folder or a remote.
+         * @enum {string}
+         */
+        RepositoryStatus: "checking" | "ready" | "refused";
         /** @description The outcome and cost of a repository's issues. */
         RepositoryTotals: {
             cost_per_merge_usd: components["schemas"]["Usd"] | null;
@@ -21313,6 +21558,11 @@ export interface components {
             agent: string;
             /** @description Whether a runner has declined the turn with the cause `needs_agent`. */
             awaits_agent: boolean;
+            /**
+             * @description Whether to verify and propose even without a change, so that the pull request's head gets a
+             *     verdict under revised instructions.
+             */
+            checks_head: boolean;
             /** @description For a runner with `no_agent`: whether another is online that may have a coding agent. */
             has_other_agent: boolean;
             /** @description Whether a runner has reported them. */
@@ -21631,8 +21881,11 @@ export interface components {
             /** Format: uuid */
             assignment_id: string;
             campaign: string | null;
-            /** Format: int32 */
-            number: number;
+            /**
+             * Format: int32
+             * @description Null for a branch on the host `git`.
+             */
+            number: number | null;
             reason: string | null;
             repository: string;
             since: components["schemas"]["Timestamp"] | null;

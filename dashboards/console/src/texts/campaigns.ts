@@ -122,6 +122,7 @@ export const texts = {
   size: "Size",
   cost: "Cost",
   pull: "Pull request",
+  openBranch: "Open",
   repositories: "Repositories",
   changed: "Changed",
   pulls: "Pull requests",

@@ -28,6 +28,8 @@ export const texts = {
     paused: "Paused",
     screening: "Screening",
     publishing: "Waiting to be published",
+    on_branch: "On its branch",
+    branch_gone: "Branch deleted",
     draft: "Draft",
     checks_running: "Checks running",
     checks_failed: "Checks failed",

@@ -151,6 +151,7 @@ export const texts = {
   issueText: "Text of the issue",
   pull: "Pull request",
   noPull: "None yet",
+  onRemote: "Open on the remote",
   opensPull: "Publishing opens one",
   pullStates: { open: "Open", closed: "Closed without merging", merged: "Merged" } as Record<string, string>,
   branch: "Branch",

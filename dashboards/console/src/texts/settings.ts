@@ -5,6 +5,21 @@ export const texts = {
   settings: "Installation",
   accounts: "Service accounts",
 
+  repositories: {
+    tab: "Repositories",
+    about: "Those that devart can reach on GitHub, and the folders and remotes that an admin has added. A work rule allows assignments in them.",
+    name: "Name",
+    location: "Location",
+    hosts: { github: "GitHub", git: "A folder or a remote" },
+    base: "Base",
+    status: "Status",
+    checking: "Being checked",
+    assignable: "Takes assignments",
+    noRule: "No rule allows assignments",
+    add: "Add a folder or a remote",
+    addBody: "It must be within the git bridge's GIT_BRIDGE_FOLDERS or GIT_BRIDGE_HOSTS. An admin of the installation runs:",
+  },
+
   rules: {
     overwrite: { title: "Replace the existing rule?", body: "This repository already has a rule for this event.", action: "Replace rule" },
     tab: "GitHub",

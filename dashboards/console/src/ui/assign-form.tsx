@@ -1,4 +1,5 @@
-import { useState } from "react";
+import { useQuery } from "@tanstack/react-query";
+import { useId, useState } from "react";
 import { api } from "@/api/client";
 import { ApiError } from "@/api/problem";
 import { apiQuery, queryClient } from "@/api/queries";
@@ -22,12 +23,15 @@ export default function AssignForm({ repository, onClose }: { repository: string
   const { openPage } = useOpen();
   const [last, setLast] = useStored<string>(`devart.repository.${projectName ?? ""}`, "");
   const [hasOptions, setOptions] = useState(false);
+  const listId = useId();
+  const known = useQuery(apiQuery("/api/repositories")).data?.items.filter((it) => it.is_assignable);
   const form = useForm({
     initial: { ...noValues, repository: repository ?? last },
     check: gapsOf,
     submit: async (values, key) => {
       const files = await Promise.all(values.files.map((it, at) => upload(it, `${key}-${at}`)));
-      return assign({ ...bodyOf(values), ...(files.length > 0 && { files }) }, key);
+      const body = bodyOf({ ...values, repository: await nameOf(values.repository.trim()) });
+      return assign({ ...body, ...(files.length > 0 && { files }) }, key);
     },
     touches: ["issues", "tasks", "overview"],
     onDone: (assignment) => {
@@ -43,8 +47,11 @@ export default function AssignForm({ repository, onClose }: { repository: string
         {(bind) => <Textarea {...bind} placeholder={words.promptExample} className="min-h-28" />}
       </Field>
       <Field form={form} name="repository" label={words.repository}>
-        {(bind) => <Input {...bind} placeholder={words.repositoryExample} className="font-mono" />}
+        {(bind) => <Input {...bind} list={listId} placeholder={words.repositoryExample} className="font-mono" />}
       </Field>
+      <datalist id={listId}>
+        {known?.map((it) => <option key={it.name} value={it.name} />)}
+      </datalist>
       <Field form={form} name="goal" label={words.goal} hint={words.goalHint} optional>
         {(bind) => <Input {...bind} spellCheck={false} placeholder={words.goalExample} className="font-mono" />}
       </Field>
@@ -98,6 +105,14 @@ async function upload(file: File, key: string): Promise<string> {
   const id = uploads.get(key) ?? (await api.upload(file)).id;
   uploads.set(key, id);
   return id;
+}
+
+/** An address on another host never stands for GitHub's repository of the same name. */
+async function nameOf(text: string): Promise<string> {
+  if (!text.includes(":")) return text;
+  const { name } = await api.get("/api/repositories/at", { query: { location: text } });
+  if (name === null) throw new ApiError(422, { detail: words.repositoryUnknown, field: "repository" });
+  return name;
 }
 
 /** The API's error for a missing setup repeats the form's list, so the form refers to that. */

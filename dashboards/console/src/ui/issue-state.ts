@@ -17,6 +17,7 @@ const MARKS: Record<string, State> = {
   paused: "person",
   screening: "working",
   publishing: "queued",
+  on_branch: "person",
   draft: "person",
   checks_running: "working",
   checks_failed: "failed",

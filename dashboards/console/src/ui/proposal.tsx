@@ -52,7 +52,7 @@ export function IssueFacts({ issue, opensPull = false }: { issue: Schemas["Issue
             <IssueLink issue={issue} /> {spelledOut(issue.title)}
           </span>,
         ],
-        [
+        issue.host === "github" && [
           texts.pull,
           opensPull ? (
             texts.opensPull
@@ -85,10 +85,11 @@ export function IssueLink({ issue: { repository, number, url, assignment_id } }:
   );
 }
 
-export function PullLink({ number, url, state }: { number: number; url: string | null; state: string | null }) {
+/** Outside GitHub, a branch stands for the pull request, and has no number. */
+export function PullLink({ number, url, state }: { number: number | null; url: string | null; state: string | null }) {
   return (
     <span className="flex flex-wrap items-center gap-2">
-      <Link to={url}>#{number}</Link>
+      {(number ?? url) && <Link to={url}>{number ? `#${number}` : texts.onRemote}</Link>}
       {state && <Badge tone={state === "merged" ? "green" : "neutral"}>{texts.pullStates[state] ?? state}</Badge>}
     </span>
   );

@@ -169,6 +169,7 @@ function Head({ proposal, request }: ReviewProps) {
         )}
         {files && <Size files={files.length} additions={proposal.additions} deletions={proposal.deletions} />}
         {texts.makers[proposal.made_by] && <span>{texts.makers[proposal.made_by]}</span>}
+        {proposal.models.length > 0 && <span>{proposal.models.join(", ")}</span>}
         <Cost {...proposal} />
         {request?.votes}
         {edited_by && (

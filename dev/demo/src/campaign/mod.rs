@@ -1,21 +1,23 @@
-//! A campaign over five repositories, of which three need the change, leaves its diffs in the inbox.
+//! A campaign over five folders, of which three need the change, leaves its diffs in the inbox.
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, ensure};
+use devart_common::layout::Layout;
+use devart_common::run_as;
 use devart_operator::api::{Api, text};
 use devart_operator::commands::workflow::follow;
 use devart_operator::yaml;
+use devart_stack::git_bridge;
 use devart_stack::setup::has_namespaces;
 use serde_json::{Value, json};
 use sqlx::PgConnection;
 use uuid::Uuid;
 
 use super::agent::ExampleAgent;
-use super::github::MockGithub;
 use super::steps::Steps;
 
-const OWNER: &str = "devart-shop";
+const OWNER: &str = "demo-shop";
 const OUTDATED: &str = "datetime.utcnow()";
 const CURRENT: &str = "datetime.now(timezone.utc)";
 /// The name of each repository, and the expression in its clock.py.
@@ -42,12 +44,11 @@ const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Starts the campaign for agents with this capability, unless an earlier one is unfinished.
 pub async fn start(
-    github: &MockGithub,
+    layout: &Layout,
     [admin, supervisor]: [&Api; 2],
     database: &mut PgConnection,
     capability: &str,
 ) -> Result<Uuid> {
-    push(github).await?;
     if let Some(id) = unfinished(database).await? {
         return Ok(id);
     }
@@ -56,7 +57,7 @@ pub async fn start(
         "required_capabilities": [capability], "assignable": true,
     });
     admin.post("/api/github/rules", &rule).await?;
-    await_listing(supervisor).await?;
+    add_folders(layout, admin).await?;
     let workflow = supervisor.post("/api/workflows", &definition()?).await?;
     let path = format!("/api/workflows/{}/trigger", text(&workflow, "id")?);
     let run = supervisor.post(&path, &json!({})).await?;
@@ -92,22 +93,19 @@ pub async fn await_diffs(api: &Api, run_id: Uuid, runner: &mut ExampleAgent) -> 
 }
 
 /// Prints the campaign's table.
-pub async fn print(admin: &Api, run_id: Uuid) -> Result<()> {
+pub async fn print(layout: &Layout, admin: &Api, run_id: Uuid) -> Result<()> {
     let steps = Steps::begin("Campaigns: one script replaces utcnow() in many repositories.");
     steps.say(match has_namespaces() {
         true => "a model was paid only in the repository whose test the script broke",
         false => "a goal and a script need a sandbox, so here the agent makes each change",
     });
+    let folder = git_bridge::demo_folder(layout);
+    steps.say(&format!(
+        "approve a diff, and it becomes a branch in {}",
+        folder.display()
+    ));
     say!("");
     follow::show(&admin.into(), run_id, false).await
-}
-
-/// The mock forgets its repositories when it restarts, and the waiting diffs need theirs.
-pub async fn restore(github: &MockGithub, database: &mut PgConnection) -> Result<()> {
-    match unfinished(database).await? {
-        Some(_) => push(github).await,
-        None => Ok(()),
-    }
 }
 
 fn definition() -> Result<Value> {
@@ -122,35 +120,37 @@ fn definition() -> Result<Value> {
     Ok(definition)
 }
 
-async fn push(github: &MockGithub) -> Result<()> {
+/// Creates each repository unless it exists, and waits until the git bridge has checked them.
+async fn add_folders(layout: &Layout, admin: &Api) -> Result<()> {
+    let user = git_bridge::user(layout)?;
     for (name, expression) in REPOSITORIES {
         let more = if name == FRAGILE { "" } else { ", timezone" };
         let code = format!(
             "from datetime import datetime{more}\n\n\n\
              def now() -> datetime:\n    return {expression}\n"
         );
-        let files = json!({
-            "clock.py": code, "test_clock.py": TEST, ".github/devart.yml": REPOSITORY_FILE,
-        });
-        github.create(&format!("{OWNER}/{name}"), files).await?;
+        let folder = git_bridge::demo_folder(layout).join(name);
+        let mut create = user.command("/bin/sh");
+        create
+            .args(["-ec", include_str!("create.sh"), "sh"])
+            .arg(&folder);
+        run_as::run(create.args([&code, TEST, REPOSITORY_FILE]))?;
+        let repository = json!({"location": folder, "name": format!("{OWNER}/{name}")});
+        admin.post("/api/repositories", &repository).await?;
     }
-    Ok(())
-}
-
-/// A campaign finds only the repositories that the bridge has listed.
-async fn await_listing(api: &Api) -> Result<()> {
-    let (started, selection) = (Instant::now(), json!({"match": [format!("{OWNER}/*")]}));
+    let started = Instant::now();
     loop {
-        let matched = api.post("/api/repositories/match", &selection).await;
-        let count = |it: &Value| it["repositories"].as_array().map_or(0, Vec::len);
-        if matched.as_ref().map_or(0, count) >= REPOSITORIES.len() {
+        let listed = admin.get("/api/repositories").await?;
+        let mut all = listed["items"].as_array().into_iter().flatten();
+        let is_own = |it: &Value| text(it, "name").is_ok_and(|it| it.starts_with(OWNER));
+        let Some(open) = all.find(|it| is_own(it) && it["status"] != "ready") else {
             return Ok(());
-        }
-        if started.elapsed() > TIMEOUT {
-            matched?;
-            bail!("the bridge has not listed the campaign's repositories; see: devart logs github");
-        }
-        tokio::time::sleep(Duration::from_millis(200)).await;
+        };
+        ensure!(
+            open["status"] == "checking" && started.elapsed() < TIMEOUT,
+            "the git bridge has not accepted {open}; see: devart logs git"
+        );
+        tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
 

@@ -5,7 +5,7 @@ templates:
   - key: change
     max_parallel: 10
     assign:
-      repositories: {match: [devart-shop/*]}
+      repositories: {match: [demo-shop/*]}
       prompt: Replace the deprecated datetime.utcnow()
       goal: "! git grep -n utcnow"
       script: sed -i 's/utcnow()/now(timezone.utc)/' clock.py

@@ -69,7 +69,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     // The admin signs in, and could not approve the change of an agent of their own.
     let mut runner = start_runner(layout, supervisor, steps).await?;
     let worked = async {
-        let run_id = campaign::start(&github, [admin, supervisor], database, CAPABILITY).await?;
+        let run_id = campaign::start(layout, [admin, supervisor], database, CAPABILITY).await?;
         let id = await_proposal(database, number, &mut runner).await?;
         campaign::await_diffs(admin, run_id, &mut runner).await?;
         anyhow::Ok((id, run_id))
@@ -83,7 +83,7 @@ pub async fn run(layout: &Layout, admin: &Api, supervisor: &Api) -> Result<()> {
     ));
     steps.say("approve it, and devart opens a pull request: devart logs github-mock");
     say!("");
-    campaign::print(admin, run_id).await
+    campaign::print(layout, admin, run_id).await
 }
 
 /// The mock forgets its repositories when it restarts, and a waiting proposal needs its own.
@@ -94,7 +94,7 @@ pub async fn restore(layout: &Layout, database: &mut PgConnection) -> Result<()>
     if let Some(turn) = last_turn(database).await?.filter(|it| !it.is_finished) {
         open_issue(&github, turn.number).await?;
     }
-    campaign::restore(&github, database).await
+    Ok(())
 }
 
 /// Creates the repository and the issue, unless the mock has them.

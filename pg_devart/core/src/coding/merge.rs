@@ -171,6 +171,12 @@ pub fn status(facts: &Facts) -> Status {
 /// A merge that is open does not count against itself. Without an order, the step is never
 /// `MarkReady` or `Update`.
 pub fn decide(facts: &Facts) -> Step {
+    if let Some(branch) = &facts.state.branch {
+        return Step::Never(format!(
+            "devart never pushes to a base. {}",
+            branch.how_to_merge()
+        ));
+    }
     let mut facts = facts.clone();
     facts.state.is_merging = false;
     let (status, facts) = (status(&facts), &facts);

@@ -2,8 +2,10 @@
 
 pub mod assignment;
 pub mod check;
+pub mod commit;
 pub mod goal;
 pub mod instructions;
+pub mod location;
 pub mod merge;
 pub mod pull_state;
 pub mod shell;

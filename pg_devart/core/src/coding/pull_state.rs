@@ -27,6 +27,30 @@ pub struct Facts {
     pub checks_have_used_their_turns: bool,
     /// Whether devart has queued its merge.
     pub is_merging: bool,
+    /// Set on the host `git`, where a branch stands for the pull request.
+    pub branch: Option<Branch>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Branch {
+    pub name: String,
+    /// Whether its repository is a folder, and not a remote.
+    pub is_in_folder: bool,
+    /// What the remote printed after the push, such as the address of a merge request.
+    pub link: Option<String>,
+    /// Why devart cannot follow it.
+    pub problem: Option<String>,
+}
+
+impl Branch {
+    pub fn how_to_merge(&self) -> String {
+        match (&self.link, self.is_in_folder) {
+            (Some(link), _) => format!("To merge it: {link}"),
+            (None, true) => format!("To merge it: git merge {}", self.name),
+            (None, false) => format!("To merge it, open a merge request from {}.", self.name),
+        }
+    }
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -113,6 +137,20 @@ pub(super) fn status(
 
 /// Only `State::Ready` may be merged.
 pub fn judge(facts: &Facts) -> Status {
+    if let Some(branch) = &facts.branch {
+        return match facts
+            .pull
+            .as_ref()
+            .filter(|it| it.merge_state == MergeState::Dirty)
+        {
+            Some(pull) => status(
+                State::Conflict,
+                format!("It conflicts with {}.", pull.base),
+                "an update",
+            ),
+            None => status(State::OnBranch, branch.how_to_merge(), "you"),
+        };
+    }
     let Some(pull) = &facts.pull else {
         let reason = "devart has not read the pull request since its last commit.";
         return status(State::InReview, reason, "the GitHub bridge");

@@ -10,8 +10,9 @@ macro_rules! states {
         /// Where an assignment stands. The guide to campaigns has a diagram.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
         #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = AssignmentState))]
+        #[serde(rename_all = "snake_case")]
         pub enum State {
-            $(#[serde(rename = $label)] $name,)*
+            $($name,)*
         }
 
         impl State {
@@ -37,6 +38,8 @@ states! {
     NeedsAttention = "needs_attention",
     Publishing = "publishing",
     InReview = "in_review",
+    OnBranch = "on_branch",
+    BranchGone = "branch_gone",
     Draft = "draft",
     ChecksRunning = "checks_running",
     ChecksFailed = "checks_failed",

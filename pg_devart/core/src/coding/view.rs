@@ -10,7 +10,7 @@ mod waits;
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 
-use super::assignment::{self, Step};
+use super::assignment::{self, Outcome, Step};
 use super::state::{ProposalState, PullState, State};
 use super::verification::{GoalStatus, Verdict};
 use crate::status::TaskStatus;
@@ -36,7 +36,7 @@ pub struct View {
     pub has_earlier_instructions: bool,
     /// Of the diff that waits, or else of the pull request's head.
     pub verdict: Option<Verdict>,
-    /// The size against the base. Null for a change that was given up.
+    /// The size against the base. Null for a rejected or closed change.
     pub files: Option<u64>,
     pub additions: Option<u64>,
     pub deletions: Option<u64>,
@@ -85,13 +85,15 @@ pub fn decide(facts: &Facts) -> View {
     let state = facts.conversation().state();
     let needs_attention = match facts.progress.as_ref().map(assignment::decide) {
         Some(Step::NeedsAttention(reason)) => Some(reason.to_owned()),
-        _ => None,
+        Some(_) => facts.branch().and_then(|it| it.problem.clone()),
+        None => None,
     };
     let (mut mover, waiting) = waits::of(facts, state);
     if needs_attention.is_some() {
         mover = Some(Mover::User);
     }
     let shown_state = match (facts.outcome, facts.status) {
+        (Some(Outcome::Declined), _) if facts.is_branch_gone => State::BranchGone,
         (Some(outcome), _) => outcome.into(),
         (_, TaskStatus::Failed) => State::Failed,
         (_, status) if status.is_final() => State::Cancelled,

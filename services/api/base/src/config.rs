@@ -55,6 +55,10 @@ pub struct Config {
     #[arg(long, env = "API_GITHUB_BRIDGE_URL", default_value = "")]
     pub github_bridge_url: String,
 
+    /// URL of devart-git, through which agents fetch a folder or another host's repository.
+    #[arg(long, env = "API_GIT_BRIDGE_URL", default_value = "")]
+    pub git_bridge_url: String,
+
     /// URL at which agents reach devart-gateway, without `/v1`.
     #[arg(long, env = "GATEWAY_URL", default_value = "")]
     pub gateway_url: String,

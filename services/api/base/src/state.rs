@@ -62,8 +62,8 @@ pub struct Shared {
     pub realtime: Option<RealtimeProxy>,
     /// None without `API_POSTGREST_URL`.
     pub postgrest: Option<Postgrest>,
-    /// `None` without `API_GITHUB_BRIDGE_URL`.
-    pub git: Option<GitProxy>,
+    /// Serves the repositories of tasks.
+    pub git: GitProxy,
     /// The URL at which agents reach the model gateway, without `/v1`.
     pub gateway_url: Option<String>,
     /// `None` if no sandbox runner is configured.
@@ -149,7 +149,7 @@ impl AppState {
             has_console,
             realtime,
             postgrest: Postgrest::new(&config.postgrest_url)?,
-            git: GitProxy::new(&config.github_bridge_url)?,
+            git: GitProxy::new(&config.github_bridge_url, &config.git_bridge_url)?,
             gateway_url: (!gateway_url.is_empty()).then(|| gateway_url.to_owned()),
             sandboxes: SandboxProxy::new(&config.sandbox_url, &config.sandbox_secret)?,
             request_timeout: config.request_timeout,

@@ -55,6 +55,11 @@ mod postgrest {
 mod realtime {
     pub mod routes;
 }
+mod repositories {
+    mod data;
+    mod model;
+    pub mod routes;
+}
 mod slack {
     mod data;
     mod model;
@@ -97,6 +102,7 @@ pub fn router() -> OpenApiRouter<AppState> {
         assignments::routes::router,
         campaigns::routes::router,
         merges::routes::router,
+        repositories::routes::router,
         broker::routes::router,
     ])
 }

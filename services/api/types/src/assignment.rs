@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::TaskStatus;
+use crate::repository::RepositoryHost;
 use crate::scalar::{Timestamp, Usd};
 
 /// What an assignment and its row in a campaign have in common.
@@ -16,6 +17,7 @@ pub struct AssignmentSummary {
     /// The id of its task.
     pub id: Uuid,
     pub repository: String,
+    pub host: RepositoryHost,
     pub status: TaskStatus,
     /// Null while it is open, and if it failed or a user cancelled it.
     pub outcome: Option<Outcome>,
@@ -68,10 +70,12 @@ pub struct Assignment {
     pub turns: Vec<AssignmentTurn>,
 }
 
-/// The pull request of an assignment.
+/// The pull request of an assignment. On the host `git`, its branch stands for one.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct AssignmentPullRequest {
-    pub number: i32,
+    /// Null on the host `git`.
+    pub number: Option<i32>,
+    /// On the host `git`, the address that the remote printed after the push.
     pub url: Option<String>,
     pub state: PullState,
 }

@@ -4,6 +4,7 @@
 pub mod assignment;
 pub mod campaign;
 pub mod label;
+pub mod repository;
 pub mod scalar;
 
 /// The status of a task.

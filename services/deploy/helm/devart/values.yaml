@@ -130,6 +130,9 @@ services:
   # Needs GITHUB_APP_ID and GITHUB_APP_PRIVATE_KEY, or GITHUB_BRIDGE_TOKEN.
   github:
     enabled: false
+  # For GitLab, Gitea and other remotes. Needs GIT_BRIDGE_HOSTS, and gitSecret.
+  git:
+    enabled: false
   # Needs TELEGRAM_BOT_TOKEN and TELEGRAM_CHAT_ID.
   telegram:
     enabled: false
@@ -176,3 +179,7 @@ mcpServers: {}
 #   reviewer: {capabilities: [code-review], tasksPerReplica: 5, minReplicas: 1, maxReplicas: 10}
 # Add `project: NAME` for agents outside the project `default`.
 agentScalers: {}
+
+# A Secret with the git bridge's files, which appear in /etc/devart/git: git's settings as `config`,
+# and the credentials or keys that those name.
+gitSecret: ""

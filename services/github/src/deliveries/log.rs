@@ -12,7 +12,7 @@ use time::serde::rfc3339;
 
 use crate::access::{Access, PAGE};
 use crate::limit;
-use crate::refusal::Refusal;
+use crate::refusal::{OfGithub, Refusal};
 
 /// Bounds a search for a very busy App. GitHub keeps deliveries for three days.
 const MOST_PAGES: usize = 50;

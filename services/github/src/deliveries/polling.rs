@@ -10,7 +10,7 @@ use time::OffsetDateTime;
 
 use super::log::{self, Attempt};
 use crate::access::Access;
-use crate::refusal::{Kind, Refusal};
+use crate::refusal::{Kind, OfGithub, Refusal};
 use crate::store::Store;
 
 /// Deliveries appear in the log minutes late, so each poll reads this period again.

@@ -5,7 +5,7 @@ use serde_json::Value;
 use time::OffsetDateTime;
 
 use super::Store;
-use crate::github::Identity;
+use crate::github::{Github, Identity};
 
 /// The stored progress in the delivery log.
 #[derive(sqlx::FromRow)]
@@ -18,16 +18,16 @@ impl Store {
     /// Reports how the bridge is connected. `None` keeps the stored `is_polling` or `polled_until`.
     pub async fn report_bridge(
         &self,
-        identity: Option<Identity>,
+        github: Option<&Github>,
         is_demo: bool,
         is_polling: Option<bool>,
         polled_until: Option<OffsetDateTime>,
     ) -> sqlx::Result<Polling> {
         sqlx::query_as(
             "select polling_since, polled_until
-             from devart_private.report_github_bridge($1, $2, $3, $4)",
+             from devart_private.report_github_bridge($1, $2, $3, $4, $5)",
         )
-        .bind(match identity {
+        .bind(match github.map(|it| it.identity) {
             None => "none",
             Some(Identity::Token) => "token",
             Some(Identity::App(_)) => "app",
@@ -35,6 +35,7 @@ impl Store {
         .bind(is_demo)
         .bind(is_polling)
         .bind(polled_until)
+        .bind(github.and_then(|it| it.downloads.git_url.split(['/', ':']).nth(3)))
         .fetch_one(OneTrip::Alone(&self.pool))
         .await
     }

@@ -128,24 +128,4 @@ impl Store {
         let found: Option<Json<Clearance>> = call.fetch_one(OneTrip::Alone(&self.pool)).await?;
         Ok(found.map(|it| it.0))
     }
-
-    /// `outcome` is done, enqueued, refused or failed. `pull` has a number and a URL.
-    pub async fn finish_pull_action(
-        &self,
-        id: &str,
-        outcome: &str,
-        problem: Option<&str>,
-        pull: Option<(i32, &str)>,
-    ) -> Result<(), Refusal> {
-        let (number, url) = pull.unzip();
-        query("select devart_private.finish_pull_action($1::uuid, $2, $3, $4, $5)")
-            .bind(id)
-            .bind(outcome)
-            .bind(problem)
-            .bind(number)
-            .bind(url)
-            .execute(OneTrip::Alone(&self.pool))
-            .await?;
-        Ok(())
-    }
 }

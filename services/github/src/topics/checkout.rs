@@ -3,10 +3,11 @@
 
 pub mod write_access;
 
+use devart_changes::host::Host;
 use serde_json::Value;
 
 use super::work::{Stage, Work};
-use crate::base_branch::BaseBranch;
+use crate::base_branch::{BaseBranch, require_free_folders};
 use crate::conflicts;
 use crate::github::Identity;
 use crate::refusal::{Kind, Refusal};
@@ -67,12 +68,8 @@ impl Stage for Checkout {
         let (mut pull, mut merge) = (Value::Null, None);
         if let (Some(number), Some(head)) = (work.pull_number, &head) {
             pull = remote.get(&format!("/pulls/{number}")).await?;
-            let wish = conflicts::Wish {
-                inherited: work.message["inherited_merge"].as_str(),
-                is_update: matches!(work.message["kind"].as_str(), Some("update" | "trial")),
-                may_change_workflows: work.message["may_change_workflows"] == true,
-            };
-            merge = conflicts::plan(remote, &pull, head, &base, wish, work.attempt).await?;
+            merge =
+                conflicts::plan(remote, &pull, head, &base, &work.message, work.attempt).await?;
         }
         let pull_base = match pull["base"]["ref"].as_str().filter(|it| *it != base.name) {
             Some(name) => remote.head(name).await?.map(|commit| (name, commit)),
@@ -105,20 +102,6 @@ async fn allowed_head(remote: &Remote<'_>, work: &Work) -> Result<Option<String>
         }
     }
     Ok(head)
-}
-
-/// git cannot have both the branches `a` and `a/b`.
-async fn require_free_folders(remote: &Remote<'_>, branch: &str) -> Result<(), Refusal> {
-    for folder in branch.match_indices('/').map(|(at, _)| &branch[..at]) {
-        if remote.head(folder).await?.is_some() {
-            return Err(Refusal::invalid(format!(
-                "{} has a branch named {folder}, so git cannot create {branch}. Rename that \
-                 branch, or give the work rule another --branch-prefix and start the work again.",
-                remote.repository
-            )));
-        }
-    }
-    Ok(())
 }
 
 /// Explains why the repository could not be read.

@@ -14,7 +14,7 @@ use crate::agent_text::Destination;
 use crate::github::Github;
 use crate::markdown::{self, LONGEST};
 use crate::pull::{About, Place};
-use crate::refusal::Refusal;
+use crate::refusal::{OfGithub, Refusal};
 
 pub struct Comments(pub Arc<Bridge>);
 

@@ -5,16 +5,18 @@
 
 mod commit;
 mod pull;
+mod upload;
 
 use std::time::Instant;
 
 use super::work::{Stage, Work};
 use crate::agent_text::Destination;
-use crate::proposal::{Branch, OnBase, Proposal};
+use crate::proposal::{Branch, Proposal};
 use crate::refs;
 use crate::refusal::{Kind, Refusal};
 use crate::remote::Remote;
 use crate::store::Store;
+use devart_changes::host::Host;
 use pull::Pull;
 
 #[derive(Default)]
@@ -51,8 +53,8 @@ impl Stage for Publish {
             match self.publish(store, remote, work, &proposal).await? {
                 Outcome::Finished(commit) => {
                     let pull = self.pull.as_ref().map(|it| &it.1);
-                    let pull = pull.map(|it| (it.number, it.html_url.as_str()));
-                    store.finish_proposal(id, &commit, pull).await?;
+                    let (number, url) = pull.map(|it| (it.number, it.html_url.as_str())).unzip();
+                    store.finish_proposal(id, &commit, number, url).await?;
                     return self.record_pull(store, id).await;
                 }
                 Outcome::Abandoned(outcome, problem) => {
@@ -148,8 +150,9 @@ impl Publish {
                 store.keep_commit(work.id(), &proposal.parent).await?
             }
             (Branch::Missing | Branch::AtParent, _) => {
-                if let Some(outcome) = objection(remote, work, proposal).await? {
-                    return Ok(outcome);
+                let is_assigned = work.issue_number.is_none();
+                if let Some((outcome, problem)) = proposal.objection(remote, is_assigned).await? {
+                    return Ok(Outcome::Abandoned(outcome, problem.to_owned()));
                 }
                 self.push(store, remote, work, &to, proposal).await?
             }
@@ -214,28 +217,6 @@ impl Publish {
         }
         outcome.map(|()| Some(commit))
     }
-}
-
-/// Why the commit must not be pushed after all. An assignment's change may have waited for days.
-async fn objection(
-    remote: &Remote<'_>,
-    work: &Work,
-    proposal: &Proposal,
-) -> Result<Option<Outcome>, Refusal> {
-    let abandoned = |outcome, problem: &str| Some(Outcome::Abandoned(outcome, problem.to_owned()));
-    if proposal.changes_workflows() && !proposal.may_change_workflows {
-        return Ok(abandoned(
-            "refused",
-            "The work rule does not allow changing workflows.",
-        ));
-    } else if work.issue_number.is_some() || proposal.is_on_branch || proposal.commit.is_some() {
-        return Ok(None);
-    }
-    Ok(match proposal.compare_with_base(remote).await? {
-        OnBase::Untouched => None,
-        OnBase::Applied => abandoned("not_needed", "The base branch already has the change."),
-        OnBase::Changed => abandoned("outdated", "The base branch has changed one of its files."),
-    })
 }
 
 async fn record(store: &Store, id: &str, branch: &str, pull: &Pull) -> Result<(), Refusal> {

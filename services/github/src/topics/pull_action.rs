@@ -13,7 +13,7 @@ use serde_json::json;
 use super::work::{Stage, Work};
 use crate::graphql;
 use crate::pull_facts::{self, Facts, Place};
-use crate::refusal::{Kind, Refusal};
+use crate::refusal::{Kind, OfGithub, Refusal};
 use crate::remote::Remote;
 use crate::store::{PullAction, Store};
 use crate::transport::GRAPHQL;

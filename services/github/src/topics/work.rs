@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use devart_changes::host::Host;
 use devart_kit::outbox::{Delivery, HandlerError, OutboxHandler};
 use serde::Deserialize;
 use serde_json::Value;

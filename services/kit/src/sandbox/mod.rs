@@ -32,7 +32,7 @@ use tokio_util::sync::CancellationToken;
 pub use command::{Command, Output};
 pub use desired::{Desired, Resources, Status};
 pub use egress::{Egress, Target};
-pub use network::{Network, OWN, PRIVATE, is_own};
+pub use network::{Network, OWN, PRIVATE, is_own, is_private};
 pub use observed::{Observed, Phase, Words};
 use reconcile::Reconciler;
 pub use runner::{Logs, LogsWanted, Runner, RunnerError, Running};

@@ -30,7 +30,7 @@ const GOAL: &str = "! git grep -n utcnow";
 const RARITY: u32 = 5;
 const TIMEOUT: Duration = Duration::from_mins(20);
 
-struct Bench<'a> {
+pub(super) struct Bench<'a> {
     cluster: &'a BenchCluster,
     pool: PgPool,
     client: Client,
@@ -41,76 +41,46 @@ struct Bench<'a> {
 
 pub async fn run(cluster: &BenchCluster, count: u32, report: &mut Report) -> Result<()> {
     let github = StandIn::start().await?;
-    let names = Vec::from_iter((0..count).map(|it| format!("acme/service-{it}")));
+    let names = names(count);
     for (number, name) in (0..).zip(&names) {
-        let call = if number % RARITY == 0 {
-            "utcnow"
-        } else {
-            "now"
-        };
-        let files = json!({
-            "README.md": name, "app/clock.py": format!("started = datetime.{call}()\n"),
-            ".github/devart.yml": format!("setup: {SETUP}\nverify:\n  tests: {TESTS}\n"),
-        });
-        github.act(json!({"action": "push", "repository": name, "files": files}))?;
+        github.act(json!({"action": "push", "repository": name, "files": files(number)}))?;
         github.git_with_input(name, &["fast-import", "--quiet"], history().as_bytes())?;
     }
     let (_bridge, api) = start_services(cluster, &github).await?;
-    let (agent, runner_key) = cluster.register_agent("coder")?;
-    cluster.sql(&format!(
-        "update devart.agents set capabilities = '{{coding}}' where id = '{agent}';
-         select devart.set_github_rule('*', 'work', null, '{{coding}}', assignable => true)"
-    ))?;
-    let bench = Bench {
-        cluster,
-        pool: PgPool::connect(&cluster.url()).await?,
-        client: http_client::local().build()?,
-        api: &api.url,
-        token: token_of(&supervisor(cluster)?)?,
-        runner_key,
-    };
     let is_listed = "select count(*) > 0 from devart_private.github_repositories";
-    eventually(is_listed, async || {
-        (cluster.sql(is_listed).ok()? == "t").then_some(())
-    })
-    .await;
-
+    let bench = Bench::new(cluster, &api.url, is_listed).await?;
     github.add_latency(LATENCY);
+    let url = github.url().replace("://", "://x-access-token:bench@");
     for (script, what, target) in [
         ("", "a dry run", 1.25),
         (SCRIPT, "a script with its tests", 1.5),
     ] {
-        let mut seconds = [Vec::new(), Vec::new()];
-        for turn in turns(3) {
-            let (elapsed, needed) = match turn {
-                0 => shell_loop(&github, &names, script).await?,
-                _ => bench.dry_run(script).await?,
-            };
-            let expected = count.div_ceil(RARITY) as usize;
-            ensure!(
-                needed == expected,
-                "the goal failed in {needed}, and not in {expected}"
-            );
-            seconds[turn].push(elapsed);
-        }
-        let compared = Compared::of(&seconds[0], &seconds[1]);
-        report.judge(
-            &format!("{what} over {count} repositories, {CONCURRENCY} at a time"),
-            format!(
-                "{:.1} s, {} a shell loop's {:.1} s",
-                compared.devart,
-                compared.text_as_factor(),
-                compared.bare
-            ),
-            &format!("at most {target} times"),
-            compared.ratio() <= target,
-        );
+        let what = format!("{what} over {count} repositories");
+        bench
+            .compare((&url, &names), script, (&what, target), report)
+            .await?;
     }
     bench.growth([count, 10 * count], report).await
 }
 
+pub(super) fn names(count: u32) -> Vec<String> {
+    Vec::from_iter((0..count).map(|it| format!("acme/service-{it}")))
+}
+
+pub(super) fn files(number: u32) -> Value {
+    let call = if number.is_multiple_of(RARITY) {
+        "utcnow"
+    } else {
+        "now"
+    };
+    json!({
+        "README.md": format!("service {number}"), "app/clock.py": format!("started = datetime.{call}()\n"),
+        ".github/devart.yml": format!("setup: {SETUP}\nverify:\n  tests: {TESTS}\n"),
+    })
+}
+
 /// The input of `git fast-import` that adds commits to `main`.
-fn history() -> String {
+pub(super) fn history() -> String {
     let commit = |number: u32| {
         let parent = if number == 0 {
             "from refs/heads/main^0\n"
@@ -127,12 +97,11 @@ fn history() -> String {
 }
 
 /// Returns its seconds, and the number of repositories in which the goal failed.
-async fn shell_loop(github: &StandIn, names: &[String], script: &str) -> Result<(f64, usize)> {
-    let url = github.url().replace("://", "://x-access-token:bench@");
+async fn shell_loop(url: &str, names: &[String], script: &str) -> Result<(f64, usize)> {
     let started = Instant::now();
     let mut child = Command::new("sh")
         .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/campaign_loop.sh"))
-        .envs([("GITHUB", &url[..]), ("CONCURRENCY", CONCURRENCY)])
+        .envs([("GITHUB", url), ("CONCURRENCY", CONCURRENCY)])
         .envs([
             ("SETUP", SETUP),
             ("GOAL", GOAL),
@@ -152,7 +121,68 @@ async fn shell_loop(github: &StandIn, names: &[String], script: &str) -> Result<
     Ok((started.elapsed().as_secs_f64(), needed))
 }
 
-impl Bench<'_> {
+impl<'a> Bench<'a> {
+    /// Registers a runner and a rule, and waits until the repositories are known.
+    pub(super) async fn new(
+        cluster: &'a BenchCluster,
+        api: &'a str,
+        are_known: &str,
+    ) -> Result<Self> {
+        let (agent, runner_key) = cluster.register_agent("coder")?;
+        cluster.sql(&format!(
+            "update devart.agents set capabilities = '{{coding}}' where id = '{agent}';
+             select devart.set_github_rule('*', 'work', null, '{{coding}}', assignable => true)"
+        ))?;
+        eventually(are_known, async || {
+            (cluster.sql(are_known).ok()? == "t").then_some(())
+        })
+        .await;
+        Ok(Self {
+            cluster,
+            pool: PgPool::connect(&cluster.url()).await?,
+            client: http_client::local().build()?,
+            api,
+            token: token_of(&supervisor(cluster)?)?,
+            runner_key,
+        })
+    }
+
+    /// A dry run against a shell loop that clones these repositories from below `url`.
+    pub(super) async fn compare(
+        &self,
+        (url, names): (&str, &[String]),
+        script: &str,
+        (what, target): (&str, f64),
+        report: &mut Report,
+    ) -> Result<()> {
+        let mut seconds = [Vec::new(), Vec::new()];
+        for turn in turns(3) {
+            let (elapsed, needed) = match turn {
+                0 => shell_loop(url, names, script).await?,
+                _ => self.dry_run(script).await?,
+            };
+            let expected = names.len().div_ceil(RARITY as usize);
+            ensure!(
+                needed == expected,
+                "the goal failed in {needed}, and not in {expected}"
+            );
+            seconds[turn].push(elapsed);
+        }
+        let compared = Compared::of(&seconds[0], &seconds[1]);
+        report.judge(
+            &format!("{what}, {CONCURRENCY} at a time"),
+            format!(
+                "{:.1} s, {} a shell loop's {:.1} s",
+                compared.devart,
+                compared.text_as_factor(),
+                compared.bare
+            ),
+            &format!("at most {target} times"),
+            compared.ratio() <= target,
+        );
+        Ok(())
+    }
+
     /// As [`shell_loop`]. The time includes the start of a runner, whose cache is empty.
     async fn dry_run(&self, script: &str) -> Result<(f64, usize)> {
         let workflow = self.apply("acme", true, script).await?;

@@ -13,6 +13,7 @@ pub mod create_by_api;
 pub mod deferred;
 pub mod finished;
 pub mod fleet;
+pub mod folders;
 pub mod gateway;
 pub mod issues;
 pub mod knowledge;

@@ -126,7 +126,7 @@ impl World {
         facts.trial = row.trial.as_ref().map(|(it, merges)| Trial {
             is_running: row.is_in_trial,
             base_commit: Some(it.base.to_string()),
-            check: Some(it.check.clone()).filter(|_| !row.is_in_trial),
+            check: (!row.is_in_trial).then(|| it.check.clone()),
             is_undisturbed: self.holder == Some(at) && *merges == self.merges,
         });
         facts.is_base_taken = self.holder.is_some_and(|it| it != at);

@@ -77,7 +77,10 @@ impl Actions {
     pub(super) fn of(facts: &Facts, waiting: Option<State>) -> Self {
         let is_behind = matches!(waiting, Some(State::Conflict | State::Behind));
         let can_merge = facts.pull.as_ref().is_some_and(|it| {
-            !it.merge.state.is_merging && !it.merge.state.has_open_turn && !facts.has_ended()
+            it.merge.state.branch.is_none()
+                && !it.merge.state.is_merging
+                && !it.merge.state.has_open_turn
+                && !facts.has_ended()
         });
         let is_open = facts.pull.is_some() || !facts.status.is_final();
         Self {
@@ -156,6 +159,7 @@ fn takes_further_turn(facts: &Facts) -> Allowed {
 }
 
 fn ready(facts: &Facts) -> Allowed {
+    refuse_if(facts.branch().is_some(), "A branch is never a draft.")?;
     let read = open_pull(facts)?.merge.state.pull.as_ref();
     refuse_if(read.is_some_and(|it| !it.is_draft), "It is not a draft.")?;
     still_followed(facts)
@@ -223,11 +227,12 @@ fn redo(facts: &Facts) -> Allowed {
         ));
     }
     refuse_if(instructions.is_sent_back, "It has already been sent back.")?;
-    let state = facts.pull.as_ref().map(|it| merge::status(&it.merge).state);
-    refuse_if(
-        state == Some(State::ChangedByUser),
-        "A user has changed its branch.",
-    )?;
+    let is_changed = facts.pull.as_ref().is_some_and(|it| {
+        let state = &it.merge.state;
+        state.pull.is_some() && !state.is_own
+            || merge::status(&it.merge).state == State::ChangedByUser
+    });
+    refuse_if(is_changed, "A user has changed its branch.")?;
     let proposal = facts.turn.and_then(|it| it.proposal);
     let reason = "Its change is being published. Try again afterwards.";
     refuse_if(proposal == Some(ProposalState::Publishing), reason)?;

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use crate::coding::assignment::{self, Outcome};
 use crate::coding::merge;
-use crate::coding::pull_state::Method;
+use crate::coding::pull_state::{Branch, Method};
 use crate::coding::state::{Conversation, ProposalState, PullState, State};
 use crate::coding::verification::{GoalStatus, Verdict};
 use crate::status::TaskStatus;
@@ -48,6 +48,10 @@ pub struct Facts {
     pub pull_size: Option<Size>,
     /// Set while its pull request is open.
     pub pull: Option<Pull>,
+    /// Whether its branch was deleted without a merge that devart could find.
+    pub is_branch_gone: bool,
+    /// Why its approved change cannot be published yet, if a user can change that.
+    pub obstacle: Option<String>,
     /// Whether devart has made a commit for it.
     pub has_commit: bool,
     /// Whether a user has closed it through devart, and the bridge has yet to finish that.
@@ -157,6 +161,10 @@ impl Facts {
             turn: self.turn.map(|it| it.status),
             proposal: self.turn.and_then(|it| it.proposal),
         }
+    }
+
+    pub(super) fn branch(&self) -> Option<&Branch> {
+        self.pull.as_ref()?.merge.state.branch.as_ref()
     }
 
     /// Also if it is about to be cancelled with its run.

@@ -3,7 +3,6 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use super::*;
-use crate::coding::assignment::Outcome;
 use crate::coding::merge::{self, Order};
 
 /// An assignment whose first turn is queued.
@@ -35,6 +34,8 @@ pub fn queued() -> Facts {
         pull_state: None,
         pull_size: None,
         pull: None,
+        is_branch_gone: false,
+        obstacle: None,
         has_commit: false,
         is_half_closed: false,
         is_named: false,
@@ -226,4 +227,34 @@ fn the_guides_diagram_has_exactly_the_states() {
     let of_conversation = [State::Closed, State::Rejected, State::NoChange];
     let states = State::ALL.iter().filter(|it| !of_conversation.contains(it));
     assert_eq!(drawn, BTreeSet::from_iter(states.map(|it| it.as_str())));
+}
+
+#[test]
+fn a_branch_waits_for_its_user_and_devart_never_merges_it() {
+    let on_branch = |mut changes: serde_json::Value, problem: Option<&str>| {
+        changes["branch"] =
+            json!({"name": "devart/task-1", "is_in_folder": true, "problem": problem});
+        let mut facts = published(merge::tests::by_user(&changes));
+        let progress = json!({"stage": "started", "pull_request": "open", "has_open_turn": false});
+        facts.progress = serde_json::from_value(progress).expect("facts");
+        decide(&facts)
+    };
+    let view = on_branch(json!({"is_own": false}), None);
+    assert_eq!(
+        (view.shown_state, view.mover),
+        (State::OnBranch, Some(Mover::User))
+    );
+    let refusal = view.actions.merge.refusal.expect("a refusal");
+    assert!(refusal.ends_with("git merge devart/task-1") && !view.actions.merge.is_offered);
+    let conflict = on_branch(json!({"pull.merge_state": "DIRTY"}), None);
+    assert_eq!(conflict.next_action, Some(Action::Update));
+    let moved = on_branch(json!({}), Some("The folder was moved."));
+    assert_eq!(moved.shown_state, State::NeedsAttention);
+}
+
+#[test]
+fn a_states_word_is_its_name_in_json() {
+    for state in State::ALL {
+        assert_eq!(json!(state), state.as_str());
+    }
 }

@@ -33,6 +33,13 @@ pub(super) fn of(facts: &Facts, state: State) -> (Option<Mover>, Option<Wait>) {
             let waiting = wait(State::Waiting, whom, Some(facts.created_at));
             (Mover::OtherWork, Some(waiting))
         }
+        (_, _, Some(turn), _) if facts.obstacle.is_some() => {
+            let waiting = Wait {
+                reason: facts.obstacle.clone(),
+                ..wait(State::Publishing, "you", turn.since)
+            };
+            (Mover::User, Some(waiting))
+        }
         (_, _, Some(turn), _) => for_turn(turn),
         (.., Some(pull)) if !facts.status.is_final() => for_pull(pull),
         // Maintenance is about to start or to end it.

@@ -52,7 +52,8 @@ pub struct WaitingPullRequest {
     pub assignment_id: Uuid,
     pub campaign: Option<String>,
     pub repository: String,
-    pub number: i32,
+    /// Null for a branch on the host `git`.
+    pub number: Option<i32>,
     pub url: Option<String>,
     /// As in an assignment's `waiting`.
     pub state: String,

@@ -3,7 +3,7 @@
 use sqlx::PgConnection;
 use uuid::Uuid;
 
-/// Returns a ticket by which the GitHub bridge finds the repository.
+/// Returns a ticket by which a bridge finds the repository.
 pub async fn ticket(
     db: &mut PgConnection,
     task_id: Uuid,

@@ -98,9 +98,5 @@ async fn fetch(
     let ticket = data::ticket(&mut db, id, submodule.index).await?;
     db.commit().await?;
     let permit = session.last(state).await?;
-    let proxy = state.git.as_ref().ok_or_else(|| {
-        let detail = "The git proxy is not configured: API_GITHUB_BRIDGE_URL is not set.";
-        ApiError::new(StatusCode::CONFLICT, "wrong_state", detail)
-    })?;
-    proxy.forward(&ticket, request, permit).await
+    state.git.forward(&ticket, request, permit).await
 }

@@ -4,6 +4,7 @@ use devart_api_base::model::Validate;
 use devart_api_base::model::json::StorableText;
 use devart_api_base::model::scalar::{Timestamp, Usd};
 use devart_api_base::model::task::TaskStatus;
+use devart_api_types::repository::RepositoryHost;
 use devart_core::coding::state::ProposalState;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -212,6 +213,7 @@ pub struct Issue {
     /// The newest assignment of the conversation. Null for an issue.
     pub assignment_id: Option<Uuid>,
     pub repository: String,
+    pub host: RepositoryHost,
     /// Null for an assignment.
     pub number: Option<i32>,
     pub title: String,
@@ -265,6 +267,8 @@ pub struct Proposal {
     pub verification: Verification,
     /// Who has made the change: `script`, `agent` or `both`.
     pub made_by: String,
+    /// The models that its turn and the earlier ones have called.
+    pub models: Vec<String>,
     /// Whether it changes a file in `.github/workflows`.
     pub changes_workflows: bool,
     /// The labels that the pull request gets.
@@ -289,6 +293,8 @@ pub struct Proposal {
     /// The message of the first turn.
     pub issue_text: Option<String>,
     pub parent: String,
+    /// The id of the proposed tree.
+    pub tree: String,
     pub commit: Option<String>,
     /// The SHA-256 of the change and its texts.
     pub digest: String,

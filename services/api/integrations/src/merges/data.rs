@@ -1,5 +1,6 @@
 //! Requests merges, and closes campaigns.
 
+use devart_api_types::assignment::Assignment;
 use sqlx::PgConnection;
 use sqlx::types::Json;
 use uuid::Uuid;
@@ -21,6 +22,12 @@ pub async fn act(
         .fetch_one(db)
         .await?;
     Ok(result)
+}
+
+pub async fn settle(db: &mut PgConnection, id: Uuid, outcome: &str) -> sqlx::Result<Assignment> {
+    let query = sqlx::query_scalar("select devart.settle_assignment($1, $2)");
+    let Json(assignment) = query.bind(id).bind(outcome).fetch_one(db).await?;
+    Ok(assignment)
 }
 
 pub async fn order(

@@ -26,6 +26,14 @@ pub struct AssignmentActionResult {
     pub message: String,
 }
 
+/// A user's word about a branch on the host `git`.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BranchOutcome {
+    /// `merged` or `declined`.
+    pub outcome: String,
+}
+
 /// Gives or stops a standing order to merge.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -72,3 +80,4 @@ pub struct ClosedCampaign {
 
 impl Validate for AssignmentAction {}
 impl Validate for NewMergeOrder {}
+impl Validate for BranchOutcome {}

@@ -9,15 +9,22 @@ use devart_api_base::intake::body::NoBody;
 use devart_api_base::openapi::Problems;
 use devart_api_base::routes;
 use devart_api_base::state::AppState;
+use devart_api_types::assignment::Assignment;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::data;
 use super::model::{
-    AssignmentAction, AssignmentActionResult, ClosedCampaign, MergeOrderResult, NewMergeOrder,
+    AssignmentAction, AssignmentActionResult, BranchOutcome, ClosedCampaign, MergeOrderResult,
+    NewMergeOrder,
 };
 
 pub fn router() -> OpenApiRouter<AppState> {
-    routes![act_on_assignment, order_merges, close_campaign]
+    routes![
+        act_on_assignment,
+        settle_assignment,
+        order_merges,
+        close_campaign
+    ]
 }
 
 /// Act on an assignment's pull request
@@ -32,6 +39,20 @@ pub fn router() -> OpenApiRouter<AppState> {
 async fn act_on_assignment(Id(id): Id, change: Change<AssignmentAction>) -> ApiResult<Response> {
     change
         .run(async |db, it| Reply::ok(&data::act(db, id, &it).await?))
+        .await
+}
+
+/// Settle an assignment's branch
+///
+/// Records that a branch on the host `git` was merged or declined. devart finds a merge by itself,
+/// unless the change was edited on the way.
+#[utoipa::path(
+    post, path = "/api/assignments/{id}/settle", tag = "github", params(("id" = Uuid, Path)),
+    request_body = BranchOutcome, responses((status = 200, body = Assignment), Problems),
+)]
+async fn settle_assignment(Id(id): Id, change: Change<BranchOutcome>) -> ApiResult<Response> {
+    change
+        .run(async |db, it| Reply::ok(&data::settle(db, id, &it.outcome).await?))
         .await
 }
 

@@ -1,6 +1,6 @@
 {{/* The keys of the Secret that are database passwords. */}}
 {{- define "devart.passwordKeys" -}}
-{{- range list "AUTHENTICATOR" "GATEWAY" "REALTIME" "BRIDGE_RABBITMQ" "BRIDGE_TELEGRAM" "BRIDGE_GITHUB" "BRIDGE_NOTIFY" "BRIDGE_OPENAI" "BRIDGE_KUBERNETES" "GRAFANA" "SCALER" }}
+{{- range list "AUTHENTICATOR" "GATEWAY" "REALTIME" "BRIDGE_RABBITMQ" "BRIDGE_TELEGRAM" "BRIDGE_GITHUB" "BRIDGE_GIT" "BRIDGE_NOTIFY" "BRIDGE_OPENAI" "BRIDGE_KUBERNETES" "GRAFANA" "SCALER" }}
 - DEVART_PASSWORD_{{ . }}
 {{- end }}
 {{- end }}
@@ -29,7 +29,7 @@
   {{- if $values.services.gateway.enabled }}
     {{- $_ := set $plain "GATEWAY_URL" (include "devart.publicUrl" (list $root $values.gatewayUrl $values.ingress.gatewayHost "gateway")) }}
   {{- end }}
-  {{- range $service, $variable := dict "realtime" "REALTIME_URL" "postgrest" "API_POSTGREST_URL" "kubernetes" "API_SANDBOX_URL" "github" "API_GITHUB_BRIDGE_URL" }}
+  {{- range $service, $variable := dict "realtime" "REALTIME_URL" "postgrest" "API_POSTGREST_URL" "kubernetes" "API_SANDBOX_URL" "github" "API_GITHUB_BRIDGE_URL" "git" "API_GIT_BRIDGE_URL" }}
     {{- if (get $values.services $service).enabled }}
       {{- $_ := set $plain $variable (include "devart.serviceUrl" (list $root $service)) }}
     {{- end }}
@@ -48,6 +48,8 @@
   {{- $_ := set $plain "PGOPTIONS" "--statement_timeout=15s" }}
 {{- else if has $name (list "notify" "telegram") }}
   {{- $_ := set $plain "API_PUBLIC_URL" (include "devart.publicUrl" (list $root $values.publicUrl $values.ingress.host "api")) }}
+{{- else if eq $name "git" }}
+  {{- $_ := set $plain "GIT_CONFIG_GLOBAL" "/etc/devart/git/config" }}
 {{- else if eq $name "kubernetes" }}
   {{- $_ := set $secrets "SANDBOX_SECRET" "API_SANDBOX_SECRET" }}
 {{- end }}

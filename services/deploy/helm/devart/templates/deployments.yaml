@@ -6,6 +6,7 @@
 {{- $port := include "devart.port" $name }}
 {{- $probePort := ternary "3001" $port $isPostgrest }}
 {{- $hasTools := and (eq $name "gateway") $.Values.mcpServers }}
+{{- $gitSecret := and (eq $name "git") $.Values.gitSecret }}
 {{- if $hasTools }}
 {{- /* The gateway reads the file when it starts, so a change must replace its pods. */}}
 {{- $_ := set $service.podAnnotations "checksum/tool-servers" (toJson $.Values.mcpServers | sha256sum) }}
@@ -85,8 +86,15 @@ spec:
             {{- if $hasTools }}
             - {name: tool-servers, mountPath: /etc/devart, readOnly: true}
             {{- end }}
+            {{- if $gitSecret }}
+            - {name: git, mountPath: /etc/devart/git, readOnly: true}
+            {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        {{- with $gitSecret }}
+        - name: git
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
         {{- with ($.Values.caBundle).configMap }}
         - name: ca
           configMap:

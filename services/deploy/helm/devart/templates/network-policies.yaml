@@ -9,7 +9,7 @@
     {{- $namespace := dict "kubernetes.io/metadata.name" ($.Values.runner.namespace | default $.Release.Namespace) }}
     {{- $peers = append $peers (dict "podSelector" (dict "matchLabels" $pods) "namespaceSelector" (dict "matchLabels" $namespace)) }}
   {{- end }}
-{{- else if has $name (list "realtime" "postgrest" "kubernetes" "github") }}
+{{- else if has $name (list "realtime" "postgrest" "kubernetes" "github" "git") }}
   {{- $api := include "devart.selector" (list $ "api") | fromYaml }}
   {{- $peers = append $peers (dict "podSelector" (dict "matchLabels" $api)) }}
 {{- end }}

@@ -3,8 +3,9 @@
 use serde::Deserialize;
 use serde_json::json;
 
+use super::upload;
 use crate::agent_text::Destination;
-use crate::proposal::{Proposal, upload};
+use crate::proposal::Proposal;
 use crate::refusal::Refusal;
 use crate::remote::Remote;
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use devart_changes::host::Host;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::{Attempt, deferral};
 use crate::commit_checks::Cost;
 use crate::pull_facts::Facts;
-use crate::refusal::Refusal;
+use crate::refusal::{OfGithub, Refusal};
 use crate::repository::encoded;
 use crate::rulesets::Rules;
 use crate::store::Clearance;

@@ -1,5 +1,6 @@
 //! Describes the failed checks of a commit, and downloads their logs.
 
+use devart_changes::host::Host;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -7,7 +8,7 @@ use super::{Event, MOST_PARTS, shorten};
 use crate::access::PAGE;
 use crate::github::Identity;
 use crate::hidden_text::{printable, visible};
-use crate::refusal::Refusal;
+use crate::refusal::{OfGithub, Refusal};
 use crate::remote::Remote;
 use crate::topics::work::Work;
 

@@ -15,7 +15,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::downloads::{Downloads, failed};
-use crate::refusal::{Kind, Refusal};
+use crate::refusal::{Kind, OfGithub, Refusal};
 use crate::remote::Remote;
 
 const MOST_PICTURES: usize = 8;

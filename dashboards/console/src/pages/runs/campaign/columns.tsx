@@ -122,14 +122,14 @@ export function columnsOf({ hasKeys, hasGoals, hasTests, hasMarks, hasDoubts, ha
       align: "right",
       sort: (it) => it.pull_request?.number,
       cell: ({ pull_request: pull }) =>
-        pull && (
+        pull?.url && (
           <a
             href={safeUrl(pull.url)}
             target="_blank"
             rel="noreferrer"
             className="text-accent-ink hover:underline"
           >
-            #{pull.number}
+            {pull.number ? `#${pull.number}` : texts.openBranch}
           </a>
         ),
     },

@@ -67,7 +67,7 @@ export default function AssignmentDetails({ id }: DetailsProps) {
             <Facts assignment={assignment} />
             <Section title={texts.conversation}>
               <Turns assignment={assignment} />
-              {!assignment.gets_webhooks && assignment.pull_request?.state === "open" && assignment.can_continue && (
+              {assignment.host === "github" && !assignment.gets_webhooks && assignment.pull_request?.state === "open" && assignment.can_continue && (
                 <Callout tone="info" title={texts.noWebhooks}>
                   <p>{texts.noWebhooksBody}</p>
                   <Code wraps text={devartCommand("assign", "--continue", id, "MESSAGE")} />
@@ -169,7 +169,7 @@ function Facts({ assignment }: { assignment: Assignment }) {
       <KeyValues
         items={[
           [texts.repository, repository],
-          [proposals.pull, pull ? <PullLink {...pull} /> : proposals.noPull],
+          [assignment.host === "github" ? proposals.pull : texts.published, pull ? <PullLink {...pull} /> : proposals.noPull],
           verdict && [campaigns.verdict, <Verdict verdict={verdict} />],
           [proposals.total, <Money usd={cost_usd} />],
         ]}

@@ -15,7 +15,7 @@ export function PullActions({ assignment }: { assignment: Assignment }) {
   const { id, repository, next_action } = assignment;
   const steps = stepsOf(assignment).map((it) => ({
     step: it,
-    title: it === "close" ? assignments.closePull : texts.steps[it].label,
+    title: it === "close" ? assignments[assignment.host === "git" ? "closeBranch" : "closePull"] : texts.steps[it].label,
     run: () => setStep(it),
   }));
   useCommands(steps.map(({ title, run }) => ({ title, run, needs: "supervisor" })));

@@ -1,19 +1,17 @@
 //! A change that an agent proposes. Its list of files and its blobs are untrusted input, and
-//! `verify` checks them against the parent commit on GitHub, or against the commit that it merges.
+//! `verify` checks them against the parent commit on the host, or against the commit that it merges.
 
 pub mod diff;
 mod lfs;
 mod objects;
 pub mod trees;
-pub mod upload;
 
 use devart_core::coding::verification::Verdict;
 use serde::Deserialize;
 
 use crate::conflicts;
+use crate::host::{Entry, Host, SUBMODULE};
 use crate::refusal::Refusal;
-use crate::remote::Remote;
-use objects::Entry;
 use trees::Trees;
 
 /// The number of concurrent reads for one proposal. GitHub allows 100 in all.
@@ -24,6 +22,8 @@ pub struct Proposal {
     pub state: String,
     pub parent: String,
     pub tree: String,
+    /// When it was made, in seconds since 1970.
+    pub made_at: i64,
     files: Option<Vec<File>>,
     pub title: Option<String>,
     pub body: Option<String>,
@@ -102,19 +102,19 @@ struct File {
 
 /// The changes that turn the parent's tree into exactly the proposed tree.
 pub struct Verified<'a> {
-    trees: Trees,
-    changes: Vec<Change<'a>>,
+    pub trees: Trees,
+    pub changes: Vec<Change<'a>>,
 }
 
-struct Change<'a> {
-    path: &'a str,
-    old: Option<Entry>,
-    new: Option<Entry>,
+pub struct Change<'a> {
+    pub path: &'a str,
+    pub old: Option<Entry>,
+    pub new: Option<Entry>,
     /// Empty for a deletion.
-    content: &'a [u8],
+    pub content: &'a [u8],
 }
 
-pub enum OnBase {
+enum OnBase {
     Untouched,
     /// Every file is as proposed.
     Applied,
@@ -153,18 +153,40 @@ impl Proposal {
         paths.any(|it| it.starts_with(".github/workflows/"))
     }
 
+    /// Why the commit must not be pushed after all, with the outcome for `abandon_proposal`. An
+    /// assignment's change may have waited for days.
+    pub async fn objection(
+        &self,
+        host: &impl Host,
+        is_assigned: bool,
+    ) -> Result<Option<(&'static str, &'static str)>, Refusal> {
+        if self.changes_workflows() && !self.may_change_workflows {
+            return Ok(Some((
+                "refused",
+                "The work rule does not allow changing workflows.",
+            )));
+        } else if !is_assigned || self.is_on_branch || self.commit.is_some() {
+            return Ok(None);
+        }
+        Ok(match self.compare_with_base(host).await? {
+            OnBase::Untouched => None,
+            OnBase::Applied => Some(("not_needed", "The base branch already has the change.")),
+            OnBase::Changed => Some(("outdated", "The base branch has changed one of its files.")),
+        })
+    }
+
     /// For a change without a branch: what the base has since done to its files.
-    pub async fn compare_with_base(&self, remote: &Remote<'_>) -> Result<OnBase, Refusal> {
-        let Some(head) = remote
+    async fn compare_with_base(&self, host: &impl Host) -> Result<OnBase, Refusal> {
+        let Some(head) = host
             .head(&self.base_ref)
             .await?
             .filter(|it| *it != self.parent)
         else {
             return Ok(OnBase::Untouched);
         };
-        let Verified { changes, .. } = self.verify(remote).await?;
+        let Verified { changes, .. } = self.verify(host).await?;
         let paths = Vec::from_iter(changes.iter().map(|it| it.path));
-        let now = Trees::read(remote, remote.commit(&head).await?.tree.sha, &paths).await?;
+        let now = Trees::read(host, host.commit(&head).await?.tree, &paths).await?;
         Ok(
             if changes
                 .iter()
@@ -183,18 +205,18 @@ impl Proposal {
     }
 
     /// The files that the pull request changed before this merge, and no longer does.
-    pub async fn dropped_paths(&self, remote: &Remote<'_>) -> Result<Vec<String>, Refusal> {
+    pub async fn dropped_paths(&self, host: &impl Host) -> Result<Vec<String>, Refusal> {
         let Some(base) = &self.merge_commit else {
             return Ok(Vec::new());
         };
-        let mut paths = conflicts::changes_of_branch(remote, base, &self.parent).await?;
+        let mut paths = conflicts::changes_of_branch(host, base, &self.parent).await?;
         for file in self.files.iter().flatten() {
             paths.remove(&file.path);
         }
         Ok(paths.into_keys().collect())
     }
 
-    pub async fn verify(&self, remote: &Remote<'_>) -> Result<Verified<'_>, Refusal> {
+    pub async fn verify(&self, host: &impl Host) -> Result<Verified<'_>, Refusal> {
         let blobs = objects::parse_batch(&self.blobs)?;
         let mut changes = Vec::new();
         for file in self.files.iter().flatten() {
@@ -208,15 +230,13 @@ impl Proposal {
             )));
         }
         let base = self.merge_commit.as_ref().unwrap_or(&self.parent);
-        let root = remote.commit(base).await?.tree.sha;
+        let root = host.commit(base).await?.tree;
         let paths: Vec<&str> = changes.iter().map(|it| it.path).collect();
-        let trees = Trees::read(remote, root, &paths).await?;
+        let trees = Trees::read(host, root, &paths).await?;
         for change in &mut changes {
             change.old = trees.file(change.path).cloned();
             let problem = match &change.old {
-                Some(old) if old.mode == objects::SUBMODULE => {
-                    "is a submodule, which devart cannot change"
-                }
+                Some(old) if old.mode == SUBMODULE => "is a submodule, which devart cannot change",
                 old if *old == change.new => "is listed as changed, but is as in the parent commit",
                 _ => continue,
             };
@@ -234,36 +254,30 @@ impl Proposal {
     }
 
     /// Reads the branch. `commit` is the proposal's stored commit.
-    pub async fn locate(
-        &self,
-        remote: &Remote<'_>,
-        commit: Option<&str>,
-    ) -> Result<Branch, Refusal> {
-        let Some(head) = remote.head(&self.branch).await? else {
+    pub async fn locate(&self, host: &impl Host, commit: Option<&str>) -> Result<Branch, Refusal> {
+        let Some(head) = host.head(&self.branch).await? else {
             if self.is_on_branch {
                 return Ok(Branch::Outdated(format!(
                     "The branch {} was deleted.",
                     self.branch
                 )));
             }
-            return self
-                .if_base_has(remote, &self.parent, Branch::Missing)
-                .await;
+            return self.if_base_has(host, &self.parent, Branch::Missing).await;
         };
         if head == self.parent {
             return match &self.merge_commit {
-                Some(merged) => self.if_base_has(remote, merged, Branch::AtParent).await,
+                Some(merged) => self.if_base_has(host, merged, Branch::AtParent).await,
                 None => Ok(Branch::AtParent),
             };
         }
         if let Some(commit) = commit
-            && remote.contains(&head, commit).await?
+            && host.contains(&head, commit).await?
         {
             return Ok(Branch::Pushed(commit.to_owned()));
         }
-        let found = remote.commit(&head).await?;
-        let has_parents = found.parents.iter().map(|it| &it.sha).eq(self.parents());
-        Ok(match has_parents && found.tree.sha == self.tree {
+        let found = host.commit(&head).await?;
+        let has_parents = found.parents.iter().eq(self.parents());
+        Ok(match has_parents && found.tree == self.tree {
             true => Branch::Pushed(head),
             false => Branch::Outdated(format!("The branch {} has moved to {head}.", self.branch)),
         })
@@ -272,12 +286,12 @@ impl Proposal {
     /// A new branch or a merge must not bring back commits that a user removed from the base.
     async fn if_base_has(
         &self,
-        remote: &Remote<'_>,
+        host: &impl Host,
         commit: &str,
         state: Branch,
     ) -> Result<Branch, Refusal> {
-        Ok(match remote.head(&self.base_ref).await? {
-            Some(base) if remote.contains(&base, commit).await? => state,
+        Ok(match host.head(&self.base_ref).await? {
+            Some(base) if host.contains(&base, commit).await? => state,
             _ => Branch::Outdated(format!(
                 "The branch {} no longer contains {commit}.",
                 self.base_ref

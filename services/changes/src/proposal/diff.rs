@@ -10,8 +10,8 @@ use serde::Serialize;
 use similar::{Algorithm, DiffOp, DiffTag, capture_diff_slices_deadline, group_diff_ops};
 
 use super::{CONCURRENT_READS, Change, Verified, lfs};
+use crate::host::Host;
 use crate::refusal::Refusal;
-use crate::remote::Remote;
 
 /// In base64, a larger blob would exceed the size limit for responses.
 const LARGEST_OLD_FILE: usize = 10 << 20;
@@ -41,16 +41,12 @@ pub struct DiffFile {
     edits_test_settings: bool,
 }
 
-pub async fn derive(
-    remote: &Remote<'_>,
-    verified: &Verified<'_>,
-) -> Result<Vec<DiffFile>, Refusal> {
-    lfs::refuse_tracked(remote, verified).await?;
+pub async fn derive(host: &impl Host, verified: &Verified<'_>) -> Result<Vec<DiffFile>, Refusal> {
+    lfs::refuse_tracked(host, verified).await?;
     let mut files = Vec::new();
-    let pairs = renames::pair(remote, &verified.changes).await?;
+    let pairs = renames::pair(host, &verified.changes).await?;
     for batch in pairs.chunks(CONCURRENT_READS) {
-        files
-            .extend(try_join_all(batch.iter().map(|(from, to)| describe(remote, from, to))).await?);
+        files.extend(try_join_all(batch.iter().map(|(from, to)| describe(host, from, to))).await?);
         if files
             .iter()
             .flat_map(|it| &it.patch)
@@ -67,7 +63,7 @@ pub async fn derive(
 }
 
 async fn describe(
-    remote: &Remote<'_>,
+    host: &impl Host,
     from: &Change<'_>,
     to: &Change<'_>,
 ) -> Result<DiffFile, Refusal> {
@@ -91,7 +87,7 @@ async fn describe(
     let before = match old {
         None => Vec::new(),
         Some(old) if new.is_some_and(|it| it.id == old.id) => return Ok(file),
-        Some(old) if old.size <= LARGEST_OLD_FILE => remote.blob(&old.id).await?,
+        Some(old) if old.size <= LARGEST_OLD_FILE => host.blob(&old.id).await?,
         // Policies would get a wrong count of deleted lines.
         Some(_) => {
             return Err(Refusal::invalid(format!(

@@ -6,9 +6,9 @@ use hyper::StatusCode;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
-use super::trees::ancestors;
-use super::{Change, Verified};
-use crate::refusal::{Kind, Refusal};
+use crate::proposal::trees::ancestors;
+use crate::proposal::{Change, Verified};
+use crate::refusal::{Kind, OfGithub, Refusal};
 use crate::remote::{Object, Remote};
 
 /// GitHub has failed on tree requests near 2.5 MB, and times out on those with many entries.

@@ -1,32 +1,14 @@
 //! Computes the ids of git's blobs and trees.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 
 use sha1::{Digest, Sha1};
 
+use crate::host::{FOLDER, Tree};
 use crate::refusal::Refusal;
-
-pub const FOLDER: &str = "040000";
-pub const SUBMODULE: &str = "160000";
 
 /// Contents by their verified id.
 pub type Blobs<'a> = HashMap<&'a str, &'a [u8]>;
-
-/// The entries of one folder by name.
-pub type Tree = BTreeMap<String, Entry>;
-
-#[derive(Clone, PartialEq, Eq)]
-pub struct Entry {
-    pub mode: String,
-    pub id: String,
-    pub size: usize,
-}
-
-impl Entry {
-    pub fn is_regular_file(&self) -> bool {
-        self.mode.starts_with("100")
-    }
-}
 
 /// Parses the output of `git cat-file --batch`.
 pub fn parse_batch(mut batch: &[u8]) -> Result<Blobs<'_>, Refusal> {
@@ -62,7 +44,7 @@ pub fn tree_id(tree: &Tree) -> Result<String, Refusal> {
     let mut content = Vec::new();
     for (name, entry) in entries {
         content.extend(format!("{} {name}\0", entry.mode.trim_start_matches('0')).bytes());
-        content.extend(hex::decode(&entry.id).map_err(Refusal::unreadable)?);
+        content.extend(hex::decode(&entry.id).map_err(|it| Refusal::invalid(it.to_string()))?);
     }
     Ok(object_id("tree", &content))
 }

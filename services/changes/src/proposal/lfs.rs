@@ -6,8 +6,8 @@ use ignore::gitignore::{Gitignore, GitignoreBuilder};
 
 use super::Verified;
 use super::trees::{ancestors, join};
+use crate::host::Host;
 use crate::refusal::Refusal;
-use crate::remote::Remote;
 
 pub fn refuse_pointer(path: &str, content: &[u8]) -> Result<(), Refusal> {
     match content.len() < 1024 && content.starts_with(b"version https://git-lfs.github.com/spec/") {
@@ -17,14 +17,14 @@ pub fn refuse_pointer(path: &str, content: &[u8]) -> Result<(), Refusal> {
 }
 
 /// Refuses a file that has the attribute `filter=lfs` before or after the change.
-pub async fn refuse_tracked(remote: &Remote<'_>, verified: &Verified<'_>) -> Result<(), Refusal> {
+pub async fn refuse_tracked(host: &impl Host, verified: &Verified<'_>) -> Result<(), Refusal> {
     let changes = &verified.changes;
     let folders: BTreeSet<&str> = changes.iter().flat_map(|it| ancestors(it.path)).collect();
     let (mut before, mut after) = (BTreeMap::new(), BTreeMap::new());
     for folder in folders {
         let path = join(folder, ".gitattributes");
         let old = match verified.trees.file(&path) {
-            Some(entry) => remote.blob(&entry.id).await?,
+            Some(entry) => host.blob(&entry.id).await?,
             None => Vec::new(),
         };
         let new = changes

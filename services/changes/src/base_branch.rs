@@ -6,10 +6,10 @@ mod submodules;
 use devart_core::coding::turn_report::Cause;
 use devart_repository_file::{Error, MAX_BYTES, PATH, RepositoryFile};
 
+use crate::host::Host;
 use crate::proposal::trees::Trees;
 use crate::refusal::Refusal;
-use crate::remote::Remote;
-use submodules::Submodule;
+pub use submodules::{Origin, Submodule};
 
 pub struct BaseBranch {
     pub name: String,
@@ -30,34 +30,34 @@ pub struct InvalidFile {
 impl BaseBranch {
     /// `chosen` is the base of the assignment or the rule.
     pub async fn read(
-        remote: &Remote<'_>,
+        host: &impl Host,
         chosen: Option<&str>,
         default: &str,
     ) -> Result<Self, Refusal> {
         let name = chosen.unwrap_or(default);
-        let Some(commit) = remote.head(name).await? else {
-            let repository = remote.repository;
-            return Err(Refusal::invalid(match remote.head(default).await? {
+        let Some(commit) = host.head(name).await? else {
+            let repository = host.name();
+            return Err(Refusal::invalid(match host.head(default).await? {
                 None => format!("{repository} has no commit on {name}. Push one first."),
                 Some(_) => format!(
                     "{repository} has no branch {name}. Push it, or choose another with --base."
                 ),
             }));
         };
-        // GitHub lists a commit's tree by the commit's id too, which saves a request.
-        let trees = Trees::read(remote, commit.clone(), &[PATH, submodules::PATH]).await?;
+        // A host lists a commit's tree by the commit's id too, which saves a request.
+        let trees = Trees::read(host, commit.clone(), &[PATH, submodules::PATH]).await?;
         Ok(Self {
             name: name.to_owned(),
             is_default: name == default,
             commit,
-            environment: environment(remote, &trees).await?,
-            submodules: submodules::read(remote, &trees).await?,
+            environment: environment(host, &trees).await?,
+            submodules: submodules::read(host, &trees).await?,
         })
     }
 }
 
 async fn environment(
-    remote: &Remote<'_>,
+    host: &impl Host,
     trees: &Trees,
 ) -> Result<Result<Option<RepositoryFile>, InvalidFile>, Refusal> {
     let parsed = match trees.file(PATH) {
@@ -70,7 +70,7 @@ async fn environment(
             }));
         }
         Some(entry) if entry.size > MAX_BYTES => Err(Error::TooLarge),
-        Some(entry) => RepositoryFile::parse(&remote.blob(&entry.id).await?),
+        Some(entry) => RepositoryFile::parse(&host.blob(&entry.id).await?),
     };
     Ok(parsed.map(Some).map_err(|error| {
         let (cause, line) = match error {
@@ -83,4 +83,18 @@ async fn environment(
             line,
         }
     }))
+}
+
+/// git cannot have both the branches `a` and `a/b`.
+pub async fn require_free_folders(host: &impl Host, branch: &str) -> Result<(), Refusal> {
+    for folder in branch.match_indices('/').map(|(at, _)| &branch[..at]) {
+        if host.head(folder).await?.is_some() {
+            return Err(Refusal::invalid(format!(
+                "{} has a branch named {folder}, so git cannot create {branch}. Rename that \
+                 branch, or give the work rule another --branch-prefix and start the work again.",
+                host.name()
+            )));
+        }
+    }
+    Ok(())
 }

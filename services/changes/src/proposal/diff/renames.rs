@@ -8,10 +8,10 @@ use std::time::Instant;
 use futures::future::try_join_all;
 
 use super::{DIFF_TIMEOUT, text_lines};
-use crate::proposal::objects::Entry;
+use crate::host::Entry;
+use crate::host::Host;
 use crate::proposal::{CONCURRENT_READS, Change};
 use crate::refusal::Refusal;
-use crate::remote::Remote;
 
 /// A larger file counts as moved only if it is unchanged.
 const LARGEST_FILE: usize = 1 << 20;
@@ -40,7 +40,7 @@ impl Moves {
 
 /// Pairs each change with its source: the deleted file that it was moved from, or else itself.
 pub(super) async fn pair<'a>(
-    remote: &Remote<'_>,
+    host: &impl Host,
     changes: &'a [Change<'a>],
 ) -> Result<Vec<(&'a Change<'a>, &'a Change<'a>)>, Refusal> {
     let mut moves = exact_moves(changes);
@@ -49,7 +49,7 @@ pub(super) async fn pair<'a>(
     for batch in deleted.chunks(CONCURRENT_READS) {
         let mut reads = Vec::new();
         for (_, entry) in batch {
-            reads.push(remote.blob(&entry.id));
+            reads.push(host.blob(&entry.id));
         }
         let contents = try_join_all(reads).await?;
         old.extend(batch.iter().map(|it| it.0).zip(contents));

@@ -1,63 +1,17 @@
 //! Finds the repository of each submodule, and whether it is public. The database decides from these
 //! facts what a turn may fetch.
 
-use futures::future::try_join_all;
 use hyper::StatusCode;
 use hyper::header::{CONTENT_TYPE, LOCATION, USER_AGENT};
 use reqwest::Url;
-use serde::Serialize;
 
-use super::gitmodules;
+use crate::base_branch::{Origin, Submodule};
 use crate::downloads::failed;
-use crate::proposal::CONCURRENT_READS;
-use crate::proposal::trees::Trees;
-use crate::refusal::Refusal;
+use crate::refusal::{OfGithub, Refusal};
 use crate::remote::Remote;
 use crate::repository::Repository;
 
-pub const PATH: &str = ".gitmodules";
-
-/// Enough for 200 submodules.
-const LARGEST_FILE: usize = 32 << 10;
-
-#[derive(Serialize)]
-pub struct Submodule {
-    path: String,
-    url: String,
-    #[serde(flatten)]
-    origin: Origin,
-}
-
-#[derive(Serialize)]
-#[serde(untagged)]
-enum Origin {
-    Github { repository: String, is_public: bool },
-    Unsupported { problem: &'static str },
-}
-
-pub async fn read(remote: &Remote<'_>, trees: &Trees) -> Result<Vec<Submodule>, Refusal> {
-    let Some(file) = trees.file(PATH).filter(|it| it.is_regular_file()) else {
-        return Ok(Vec::new());
-    };
-    if file.size > LARGEST_FILE {
-        let problem = "No submodule is fetched until .gitmodules is smaller than 32 KiB.";
-        return Ok(vec![Submodule {
-            path: PATH.to_owned(),
-            url: String::new(),
-            origin: Origin::Unsupported { problem },
-        }]);
-    }
-    // Postgres cannot store NUL.
-    let text = String::from_utf8_lossy(&remote.blob(&file.id).await?).replace('\0', "\u{fffd}");
-    let mut submodules = Vec::new();
-    for batch in gitmodules::parse(&text).chunks(CONCURRENT_READS) {
-        let described = batch.iter().map(|(path, url)| describe(remote, path, url));
-        submodules.extend(try_join_all(described).await?);
-    }
-    Ok(submodules)
-}
-
-async fn describe(remote: &Remote<'_>, path: &str, url: &str) -> Result<Submodule, Refusal> {
+pub async fn describe(remote: &Remote<'_>, path: &str, url: &str) -> Result<Submodule, Refusal> {
     let (downloads, path) = (&remote.github.downloads, path.trim_end_matches('/'));
     let origin = match resolve(&downloads.git_url, remote.repository, url) {
         _ if !is_inside_checkout(path) => Origin::Unsupported {

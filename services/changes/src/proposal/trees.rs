@@ -4,12 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::try_join_all;
-use serde::Deserialize;
 
-use super::objects::{Entry, FOLDER, SUBMODULE, Tree, tree_id};
+use super::objects::tree_id;
 use super::{CONCURRENT_READS, Change};
+use crate::host::{Entry, FOLDER, Host, SUBMODULE, Tree};
 use crate::refusal::Refusal;
-use crate::remote::Remote;
 
 pub struct Trees {
     /// The id by which the root was read.
@@ -18,29 +17,14 @@ pub struct Trees {
     folders: BTreeMap<String, Tree>,
 }
 
-#[derive(Deserialize)]
-struct Listing {
-    tree: Vec<Listed>,
-    truncated: bool,
-}
-
-#[derive(Deserialize)]
-struct Listed {
-    path: String,
-    mode: String,
-    sha: String,
-    #[serde(default)]
-    size: usize,
-}
-
 impl Trees {
-    pub async fn read(remote: &Remote<'_>, root: String, paths: &[&str]) -> Result<Self, Refusal> {
+    pub async fn read(host: &impl Host, root: String, paths: &[&str]) -> Result<Self, Refusal> {
         let wanted: BTreeSet<&str> = paths.iter().flat_map(|it| ancestors(it)).collect();
         let mut folders = BTreeMap::new();
         let mut pending = vec![(String::new(), root.clone())];
         while !pending.is_empty() {
             let batch = pending.split_off(pending.len().saturating_sub(CONCURRENT_READS));
-            let trees = try_join_all(batch.iter().map(|(path, id)| list(remote, path, id))).await?;
+            let trees = try_join_all(batch.iter().map(|(path, id)| host.tree(path, id))).await?;
             for ((folder, _), tree) in batch.into_iter().zip(trees) {
                 for (name, entry) in &tree {
                     let path = join(&folder, name);
@@ -107,20 +91,20 @@ impl Trees {
 /// The paths that differ between two commits, each with whether it is a submodule in either. GitHub's
 /// own comparison has no modes, and stops at 300 files.
 pub async fn differences(
-    remote: &Remote<'_>,
+    host: &impl Host,
     from: &str,
     to: &str,
 ) -> Result<BTreeMap<String, bool>, Refusal> {
     let roots = [
-        Some(remote.commit(from).await?.tree.sha),
-        Some(remote.commit(to).await?.tree.sha),
+        Some(host.commit(from).await?.tree),
+        Some(host.commit(to).await?.tree),
     ];
     let (mut pending, mut found) = (vec![(String::new(), roots)], BTreeMap::new());
     while let Some((folder, ids)) = pending.pop() {
         let mut entries = BTreeMap::<String, [Option<Entry>; 2]>::new();
         for (side, id) in ids.into_iter().enumerate() {
             let Some(id) = id else { continue };
-            for (name, entry) in list(remote, &folder, &id).await? {
+            for (name, entry) in host.tree(&folder, &id).await? {
                 entries.entry(join(&folder, &name)).or_default()[side] = Some(entry);
             }
         }
@@ -150,22 +134,6 @@ fn insert(folders: &mut BTreeMap<String, Tree>, path: &str, entry: Entry) -> Res
             "{path:?} would be both a file and a folder. List each replaced file as deleted."
         ))),
     }
-}
-
-async fn list(remote: &Remote<'_>, path: &str, id: &str) -> Result<Tree, Refusal> {
-    let listing: Listing = remote.get(&format!("/git/trees/{id}")).await?;
-    if listing.truncated {
-        return Err(Refusal::invalid(format!(
-            "The folder /{path} has more entries than GitHub lists."
-        )));
-    }
-    let entry = |Listed {
-                     path,
-                     mode,
-                     sha: id,
-                     size,
-                 }| (path, Entry { mode, id, size });
-    Ok(listing.tree.into_iter().map(entry).collect())
 }
 
 /// The folders that contain a path, from the nearest to the root.

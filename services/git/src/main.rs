@@ -1,0 +1,5 @@
+//! The `devart-git` process: delivers the topics `git.*` with the `git` program.
+
+fn main() -> anyhow::Result<()> {
+    devart_git::main()
+}

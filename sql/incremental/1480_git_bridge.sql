@@ -1,0 +1,3 @@
+-- The login of devart-git, which reaches folders and any remote that git can push to.
+
+select devart_private.create_bridge('git');
