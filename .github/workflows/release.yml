@@ -36,8 +36,8 @@ jobs:
       - run: >-
           docker build -f services/deploy/images/packages.Containerfile
           --build-arg PG_MAJOR="15 16 17 18" --output dist .
-      - name: The embedding model was packed
-        run: ls dist/devart-embedding-model_*.deb
+      - name: The embedding model and the embedded installation were packed
+        run: ls dist/devart-embedding-model_*.deb dist/devart-embedded-*.tar.gz
       - uses: actions/upload-artifact@v4
         with:
           name: dist

@@ -7,7 +7,7 @@ use anyhow::Result;
 use clap::Parser;
 use devart_cli::DevCommand;
 use devart_common::layout::Layout;
-use devart_stack::commands::{doctor, down, stand_in, status, up, with_assertions};
+use devart_stack::commands::{doctor, stand_in, status, up, with_assertions};
 use devart_stack::setup::Tools;
 use devart_stack::{logs, setup, supervisor};
 
@@ -22,7 +22,9 @@ struct Arguments {
 fn main() -> ExitCode {
     devart_cli::main(|| match Arguments::parse().command {
         // The supervisor starts its own runtime on this thread.
-        DevCommand::Supervise { echo } => supervisor::run(&Layout::find()?, echo),
+        DevCommand::Supervise { echo } => {
+            supervisor::run::<supervisor::OfClone>(&Layout::find()?, echo)
+        }
         command => run(command),
     })
 }
@@ -46,7 +48,9 @@ async fn run(command: DevCommand) -> Result<()> {
             };
             up::run(&layout, options, demonstrate).await
         }
-        DevCommand::Down => down::run(&Layout::find()?),
+        DevCommand::Down => {
+            supervisor::stop(&Layout::find()?).map(|it| supervisor::down::report(&it))
+        }
         DevCommand::Setup {
             tests,
             checks,
@@ -70,6 +74,7 @@ async fn run(command: DevCommand) -> Result<()> {
         DevCommand::Demo => devart_demo::run(&Layout::find()?).await,
         DevCommand::DemoAgent => devart_demo::resident::run().await,
         DevCommand::WithAssertions { command } => with_assertions::run(&Layout::find()?, &command),
+        DevCommand::PrivatePostgres => setup::private_postgres::run(&Layout::find()?),
         DevCommand::StandIn { bridge, port } => stand_in::run(&bridge, port).await,
         DevCommand::Supervise { .. } => unreachable!("main runs it without this runtime"),
     }

@@ -8,6 +8,7 @@ mod copies;
 mod demo;
 mod doctor;
 mod doctor_of_machine;
+mod embedded;
 mod github_token;
 mod life;
 mod reload;

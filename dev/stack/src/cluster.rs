@@ -206,7 +206,7 @@ impl Cluster {
         if exists.trim().is_empty() {
             self.psql("postgres", &format!("create database \"{name}\""))?;
         }
-        self.psql(name, include_str!("cluster/database.sql"))?;
+        self.psql(name, devart_deployment::requirements::OWN_DATABASE)?;
         Ok(())
     }
 

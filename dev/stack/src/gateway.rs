@@ -3,30 +3,15 @@
 use anyhow::{Context, Result, ensure};
 use sqlx::PgConnection;
 
-pub use devart_deployment::gateway::{BIND, DATABASE_URL, PART, PROGRAM, ROLE, URL};
+pub use devart_deployment::gateway::{
+    BIND, DATABASE_URL, PART, PROGRAM, ROLE, SHARED, URL, is_of_provider, owns,
+};
 
 /// The setting that gives it the provider `mock`.
 pub const MOCK_URL: &str = "GATEWAY_PROVIDER_MOCK_URL";
 
 /// The model of the mock provider.
 pub const MOCK_MODEL: &str = "mock";
-
-/// Settings of the bridge that embeds knowledge, which it is given too.
-pub const SHARED: [&str; 2] = ["OPENAI_API_KEY", "OPENAI_BASE_URL"];
-
-/// Whether no other process is given this setting.
-pub fn owns(setting: &str) -> bool {
-    setting != URL
-        && (setting.starts_with("GATEWAY_")
-            || setting.starts_with("ANTHROPIC_")
-            || is_of_provider(setting))
-}
-
-/// Whether the setting configures a provider: once chosen, it is kept as secrets are.
-pub fn is_of_provider(setting: &str) -> bool {
-    setting.starts_with("GATEWAY_PROVIDER_")
-        || ["ANTHROPIC_API_KEY", "ANTHROPIC_BASE_URL", "GEMINI_API_KEY"].contains(&setting)
-}
 
 /// Refuses a provider's setting with which the gateway would not start, while it still runs.
 pub fn check_provider(setting: &str, value: &str) -> Result<()> {

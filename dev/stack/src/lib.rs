@@ -11,10 +11,9 @@ pub mod cluster;
 pub mod commands;
 pub mod disk;
 pub mod gateway;
+pub mod git_bridge;
 pub mod health;
 mod listeners;
-mod lock;
-pub mod logs;
 pub mod mocks;
 pub mod ports;
 pub mod postgres;
@@ -27,3 +26,5 @@ pub mod supervisor;
 mod tool_servers;
 
 pub use devart_deployment::{bridges, sandboxes};
+use devart_supervisor::lock;
+pub use devart_supervisor::logs;

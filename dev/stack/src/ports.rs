@@ -4,12 +4,10 @@
 //! else the default, or the next free one above it. So a second clone on the same machine just
 //! works, even if both start at once, and addresses stay the same.
 
-mod reservations;
 mod spare;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 
 use anyhow::{Context, Result};
@@ -22,7 +20,7 @@ use crate::listeners;
 use crate::mocks;
 use crate::rabbitmq::NodePorts;
 use crate::realtime;
-pub use reservations::Reservations;
+pub use devart_supervisor::reservations::{Reservations, is_free};
 pub use spare::any_free;
 
 /// The ports of one installation, all on 127.0.0.1.
@@ -307,13 +305,10 @@ impl Port {
     }
 }
 
-/// Whether nobody listens on this port of 127.0.0.1.
-pub fn is_free(port: u16) -> bool {
-    TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok()
-}
-
 #[cfg(test)]
 mod tests {
+    use std::net::{Ipv4Addr, TcpListener};
+
     use super::*;
 
     fn map(entries: &[(&str, &str)]) -> BTreeMap<String, String> {

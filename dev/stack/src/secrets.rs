@@ -13,7 +13,7 @@ use devart_common::sourced::{self, INSTALLATION, SOURCED};
 use devart_common::{env_file, random};
 use devart_kit::auth;
 
-use crate::bridges::{BRIDGES, Bridge, GITHUB_URL};
+use crate::bridges::{BRIDGES, Bridge, GIT_URL, GITHUB_URL};
 use crate::cluster::OWNER;
 use crate::ports::Ports;
 use crate::{gateway, realtime, sandboxes};
@@ -172,8 +172,12 @@ impl Secrets {
             (sandboxes::SECRET.to_owned(), secret()),
             (sandboxes::SECRET_OF_BRIDGE.to_owned(), secret()),
         ]);
-        let github = format!("http://127.0.0.1:{}", ports.of("github")?);
-        entries.push((GITHUB_URL.to_owned(), github));
+        for (name, part) in [(GITHUB_URL, "github"), (GIT_URL, "git")] {
+            entries.push((
+                name.to_owned(),
+                format!("http://127.0.0.1:{}", ports.of(part)?),
+            ));
+        }
         entries.extend(self.extra.clone());
         Ok(entries)
     }
@@ -253,7 +257,7 @@ pub fn file_only_settings() -> impl Iterator<Item = &'static str> {
 
 fn is_ours(name: &str) -> bool {
     let is_of_bridge = |bridge: &Bridge| name == bridge.database_url() || name == bridge.bind();
-    [INSTALLATION, SOURCED, GITHUB_URL].contains(&name)
+    [INSTALLATION, SOURCED, GITHUB_URL, GIT_URL].contains(&name)
         || [realtime::DATABASE_URL, realtime::URL, realtime::BIND].contains(&name)
         || [gateway::DATABASE_URL, gateway::URL, gateway::BIND].contains(&name)
         || [

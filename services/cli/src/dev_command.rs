@@ -70,6 +70,9 @@ pub enum DevCommand {
         #[arg(required = true, trailing_var_arg = true)]
         command: Vec<OsString>,
     },
+    /// Build the archive's PostgreSQL, and print its folder
+    #[command(hide = true)]
+    PrivatePostgres,
     /// Run the supervisor that `up` starts
     #[command(hide = true)]
     Supervise {

@@ -37,6 +37,7 @@ const JOBS: &[(&str, &[&str])] = &[
             "policy test devart.yaml --since 30d",
             "task create 'Summarize the report' --capability summarize --follow",
             "assign 'Round totals to cents' --repo acme/shop --follow",
+            "repo add ~/src/shop",
             "workflow run research --var 'question=What is a lease?' --follow",
             "schedule add nightly --workflow report --cron '0 3 * * *'",
             "knowledge import docs",
@@ -49,6 +50,7 @@ const JOBS: &[(&str, &[&str])] = &[
         &[
             "why 5f3a9c1e",
             "campaign status ioutil",
+            "checkout 5f3a9c1e",
             "call list --outcome refused",
             "costs --days 30",
             "stop 'The provider is billing twice'",

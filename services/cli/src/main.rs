@@ -1,5 +1,6 @@
 //! The `devart` command: reads its arguments and calls the library.
 
+mod embedded;
 mod handover;
 mod help;
 mod scope;
@@ -14,10 +15,10 @@ use devart_common::layout::Layout;
 use devart_common::{output, say};
 use devart_deployment::commands::{doctor, init, status};
 use devart_operator::commands::{
-    agent, approval, assign, audit, backup, budget, call, campaign, config, costs, erase, github,
-    group, key, knowledge, limit, login, marketplace, migrate, model, outbox, policy, project,
-    recovery, restore, retention, sandbox, schedule, service, service_account, settings, slack,
-    stop, task, telegram, token, tool, user, webhook, whoami, why, workflow,
+    agent, approval, assign, audit, backup, budget, call, campaign, checkout, config, costs, erase,
+    github, group, key, knowledge, limit, login, marketplace, migrate, model, outbox, policy,
+    project, recovery, repo, restore, retention, sandbox, schedule, service, service_account,
+    settings, slack, stop, task, telegram, token, tool, user, webhook, whoami, why, workflow,
 };
 use devart_operator::people::Role;
 use devart_operator::table::Format;
@@ -72,8 +73,16 @@ enum Command {
     Whoami(Format),
     /// Print a completion script for a shell
     Completion { shell: clap_complete::Shell },
-    /// Ask a coding agent for a pull request
+    /// Ask a coding agent for a change to a repository
     Assign(Box<assign::Assign>),
+    /// Make a local branch of an assignment's newest change, also before its approval
+    Checkout {
+        /// The id of an assignment or a turn, or its last 8 characters
+        id: devart_operator::ids::GivenId,
+    },
+    /// Manage the repositories in which agents can work, and their rules
+    #[command(subcommand)]
+    Repo(repo::Repo),
     /// Review, correct, merge and close one change in many repositories
     #[command(subcommand)]
     Campaign(Box<campaign::Command>),
@@ -218,7 +227,11 @@ fn main() -> ExitCode {
     devart_cli::main(|| {
         let is_option = matches.value_source("project") == Some(ValueSource::CommandLine);
         scope::enter(&arguments.command, arguments.project.as_deref(), is_option)?;
-        run(arguments.command)
+        let layout = Layout::find().ok().filter(|it| it.embedded().is_some());
+        match (arguments.command, layout) {
+            (Command::Dev(command), Some(layout)) => embedded::run(&layout, command),
+            (command, _) => run(command),
+        }
     })
 }
 
@@ -251,7 +264,9 @@ async fn run(command: Command) -> Result<()> {
         Command::Logout => login::logout().await,
         Command::Whoami(format) => whoami::run(format).await,
         Command::Completion { shell } => print_completion(shell),
-        Command::Assign(it) => assign::run(&it).await,
+        Command::Assign(it) => devart_local::assign::run(*it).await,
+        Command::Checkout { id } => checkout::run(&id).await,
+        Command::Repo(it) => repo::run(it).await,
         Command::Campaign(it) => campaign::run(&it).await,
         Command::Task(command) => task::run(command).await,
         Command::Service(command) => service::run(command).await,

@@ -7,9 +7,10 @@ FROM ${BASE_IMAGE}
 # curl is for health checks.
 RUN --mount=type=bind,from=packages,target=/packages \
     apt-get update \
-    && apt-get install -y --no-install-recommends curl git /packages/devart*.deb \
+    && apt-get install -y --no-install-recommends curl git openssh-client /packages/devart*.deb \
     && rm -rf /var/lib/apt/lists/* \
-    && useradd --uid 10001 --user-group --no-create-home devart
+    && useradd --uid 10001 --user-group --no-create-home devart \
+    && install -d -o devart -m 700 /var/cache/devart-git
 ENV API_BIND=0.0.0.0:8080 \
     GATEWAY_BIND=0.0.0.0:8100 \
     REALTIME_BIND=0.0.0.0:8095 \

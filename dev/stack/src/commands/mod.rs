@@ -1,7 +1,6 @@
 //! One file for each command that works on the local stack.
 
 pub mod doctor;
-pub mod down;
 pub mod stand_in;
 pub mod status;
 pub mod up;

@@ -47,7 +47,7 @@ pub fn ensure(stage: &Stage, log: &Path) -> Result<(PathBuf, String)> {
 }
 
 /// The name of this machine's release of Debian.
-fn release() -> Result<String> {
+pub(super) fn release() -> Result<String> {
     let text = std::fs::read_to_string("/etc/os-release").context("reading /etc/os-release")?;
     text.lines()
         .find_map(|line| line.strip_prefix("VERSION_CODENAME="))
@@ -72,7 +72,7 @@ fn build(source: &Path, prefix: &Path, log: &Path) -> Result<()> {
 }
 
 /// Its makefiles take a variable of a make around them for one of theirs.
-fn make(mut make: Command, source: &Path) -> Command {
+pub(super) fn make(mut make: Command, source: &Path) -> Command {
     make.args(["-s", "MAKELEVEL=0", "-C"])
         .arg(source)
         .env_remove("MAKEFLAGS");

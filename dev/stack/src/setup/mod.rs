@@ -21,6 +21,7 @@ pub mod open_cache;
 pub mod packages;
 pub mod pgbouncer;
 pub mod pgvector;
+pub mod private_postgres;
 pub mod programs;
 pub mod promtool;
 pub mod python;

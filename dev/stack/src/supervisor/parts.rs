@@ -11,14 +11,13 @@ use devart_common::run_as::ServerUser;
 use devart_mocks::{mail, provider};
 use nix::sys::signal::Signal;
 
-use super::child::Part;
 use super::demo_agent;
 use super::environment::{self, Settings};
-use super::migrated_file;
-use super::process::FORCE_TIMEOUT;
+use super::{Part, migrated_file};
 use crate::bridges::BRIDGES;
 use crate::cluster::{Cluster, ClusterOptions};
 use crate::gateway;
+use crate::git_bridge;
 use crate::mocks;
 use crate::ports::Ports;
 use crate::rabbitmq::{AgentLogins, RabbitMq, stop_port_mapper};
@@ -32,16 +31,6 @@ const RABBITMQ_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long one of our programs may finish what it has begun.
 const SERVICE_TIMEOUT: Duration = Duration::from_secs(30);
-
-/// How long all parts together may take to end, one after the other, and to be ended by force.
-pub fn stop_timeout() -> Duration {
-    let stand_ins = BRIDGES.iter().filter_map(mocks::of).count();
-    // The API, realtime, the gateway, the mock provider, the mock mail server and the demo's agent
-    // are no bridges.
-    let services = u32::try_from(6 + BRIDGES.len() + stand_ins).unwrap_or(u32::MAX);
-    let forced = FORCE_TIMEOUT * (services + 2);
-    POSTGRES_TIMEOUT + RABBITMQ_TIMEOUT + SERVICE_TIMEOUT * services + forced
-}
 
 /// Postgres and RabbitMQ, which start first.
 pub fn servers(layout: &Layout) -> Result<Vec<Part>> {
@@ -83,8 +72,11 @@ pub fn services(layout: &Layout, ports: &Ports, secrets: &Secrets) -> Result<Vec
     }
     let port = ports.of(provider::PART)?;
     parts.push(stand_in(layout, provider::PART, provider::PART, port)?);
-    let mut of_gateway =
-        environment::of_gateway(settings.clone(), format!("http://127.0.0.1:{port}"));
+    let mut of_gateway = environment::of_gateway(settings.clone());
+    of_gateway.insert(
+        gateway::MOCK_URL.to_owned(),
+        format!("http://127.0.0.1:{port}"),
+    );
     of_gateway.extend(tool_servers.environment);
     parts.push(service(
         layout,
@@ -102,7 +94,11 @@ pub fn services(layout: &Layout, ports: &Ports, secrets: &Secrets) -> Result<Vec
             parts.push(self::stand_in(layout, bridge.name, it.part, port)?);
         }
         let program = bridge.program(|name| secrets.is_set(name));
-        parts.push(service(layout, bridge.part, &program, settings)?);
+        let user = match bridge.name {
+            "git" => git_bridge::prepare(layout, &mut settings)?,
+            _ => ServerUser::for_server("nobody")?,
+        };
+        parts.push(service_of(user, layout, bridge.part, &program, settings));
     }
     Ok(parts)
 }
@@ -192,13 +188,23 @@ fn stand_in(layout: &Layout, bridge: &'static str, part: &'static str, port: u16
 
 fn service(layout: &Layout, name: &'static str, program: &str, settings: Settings) -> Result<Part> {
     let user = ServerUser::for_server("nobody")?;
+    Ok(service_of(user, layout, name, program, settings))
+}
+
+fn service_of(
+    user: ServerUser,
+    layout: &Layout,
+    name: &'static str,
+    program: &str,
+    settings: Settings,
+) -> Part {
     let program = layout.bin_dir().join(program);
     let part = part(name, move || {
         let mut command = bare_command(&user, &program);
         command.envs(&settings);
         command
     });
-    Ok(once_migrated(layout, part))
+    once_migrated(layout, part)
 }
 
 /// Makes a part wait until the database is migrated.

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail};
 use sha2::{Digest, Sha256};
 
+use crate::archive::{self, Archive};
 use crate::dotenv;
 use crate::random;
 use crate::run_as::ServerUser;
@@ -30,18 +31,23 @@ const NOTE: (&str, &str) = ("State of the devart clone in ", ".\n");
 /// The directories of one installation.
 #[derive(Debug, Clone)]
 pub struct Layout {
-    /// The clone.
+    /// The clone, or the folder of the embedded installation.
     pub repo: PathBuf,
 }
 
 impl Layout {
-    /// The clone named by `DEVART_ROOT`, or else the clone that contains the current directory.
+    /// The clone named by `DEVART_ROOT`, or else the clone that contains the current directory. For
+    /// the programs of an archive, it is `devart` in the user's data folder.
     pub fn find() -> Result<Self> {
         if let Some(root) = std::env::var_os("DEVART_ROOT") {
             return Ok(Self {
                 repo: std::fs::canonicalize(&root)
                     .with_context(|| format!("DEVART_ROOT is {}", root.display()))?,
             });
+        }
+        if archive::find().is_some() {
+            let repo = user_dir("XDG_DATA_HOME", ".local/share")?;
+            return Ok(Self { repo });
         }
         let here = std::env::current_dir().context("reading the current directory")?;
         let repo = here
@@ -51,6 +57,16 @@ impl Layout {
         Ok(Self {
             repo: repo.to_owned(),
         })
+    }
+
+    /// The archive whose programs run this installation, unless it is a clone's.
+    pub fn embedded(&self) -> Option<&'static Archive> {
+        archive::find().filter(|_| !self.repo.join("pg_devart/Cargo.toml").exists())
+    }
+
+    /// The folders that the user has allowed the git bridge through `devart assign`.
+    pub fn git_folders_file(&self) -> PathBuf {
+        self.resolved_state().join("git-folders")
     }
 
     /// `.devart` in the clone.
@@ -282,9 +298,13 @@ fn make_dir(path: &Path, mode: u32) -> Result<()> {
 
 /// Build output and tools, shared by all clones of one user.
 pub fn cache_dir() -> Result<PathBuf> {
-    let base = match std::env::var_os("XDG_CACHE_HOME").filter(|value| !value.is_empty()) {
+    user_dir("XDG_CACHE_HOME", ".cache")
+}
+
+fn user_dir(variable: &str, default: &str) -> Result<PathBuf> {
+    let base = match std::env::var_os(variable).filter(|value| !value.is_empty()) {
         Some(dir) => PathBuf::from(dir),
-        None => PathBuf::from(std::env::var_os("HOME").context("HOME is not set")?).join(".cache"),
+        None => PathBuf::from(std::env::var_os("HOME").context("HOME is not set")?).join(default),
     };
     Ok(base.join("devart"))
 }

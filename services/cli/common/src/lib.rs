@@ -8,6 +8,7 @@
 #[macro_use]
 pub mod output;
 
+pub mod archive;
 pub mod colors;
 pub mod database;
 pub mod dotenv;

@@ -11,7 +11,7 @@ use std::fs::{File, OpenOptions};
 use std::io::Write;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::os::unix::process::CommandExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
@@ -38,6 +38,21 @@ impl ServerUser {
                 "there is no user {account} on this machine; its Debian package creates it: run `devart setup`"
             ),
         }
+    }
+
+    /// Returns the owner of `path` when running as root, otherwise the current user.
+    pub fn owner_of(path: &Path) -> Result<Self> {
+        let owner = path
+            .metadata()
+            .with_context(|| format!("reading {}", path.display()))?;
+        let user = User::from_uid(owner.uid().into()).context("looking up a user")?;
+        let other = user.filter(|it| geteuid().is_root() && !it.uid.is_root());
+        Ok(other.map_or(Self::Current, Self::Other))
+    }
+
+    /// Its home directory, if it has an account.
+    pub fn home(&self) -> Option<PathBuf> {
+        User::from_uid(self.uid().into()).ok()?.map(|it| it.dir)
     }
 
     /// A command that runs as this user, in a directory that every user can enter. The environment

@@ -9,11 +9,13 @@ use std::collections::BTreeSet;
 
 use crate::sandboxes;
 
-/// The API's setting with the address of the GitHub bridge, which serves the git proxy.
+/// The API's settings with the addresses of the bridges that serve the git proxy.
 pub const GITHUB_URL: &str = "API_GITHUB_BRIDGE_URL";
+/// See [`GITHUB_URL`].
+pub const GIT_URL: &str = "API_GIT_BRIDGE_URL";
 
 /// All bridges, in the order in which they start.
-pub static BRIDGES: [Bridge; 6] = [
+pub static BRIDGES: [Bridge; 7] = [
     Bridge {
         name: "rabbitmq",
         part: "rabbitmq-bridge",
@@ -141,6 +143,29 @@ pub static BRIDGES: [Bridge; 6] = [
             "SLACK_BOT_TOKEN",
             "WEBHOOK_ALLOWED_NETWORKS",
             "WEBHOOK_TRUST_PROXY",
+        ],
+        at_home: None,
+    },
+    Bridge {
+        name: "git",
+        part: "git",
+        outside: "folders and git remotes",
+        port: 8103,
+        topics: &[
+            "git.check",
+            "git.checkout",
+            "git.inspect",
+            "git.publish",
+            "git.pull",
+        ],
+        // It refuses every repository until a folder or a host is listed.
+        needs: &[],
+        suffices: None,
+        takes: &[
+            "GIT_BRIDGE_FOLDERS",
+            "GIT_BRIDGE_HOSTS",
+            "GIT_BRIDGE_INTERVAL_MS",
+            "GIT_BRIDGE_TIMEOUT_MS",
         ],
         at_home: None,
     },

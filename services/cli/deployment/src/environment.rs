@@ -36,6 +36,9 @@ pub struct Addresses {
     /// Where the API reaches the GitHub bridge [default: http://127.0.0.1:8096]
     #[arg(long, env = "API_GITHUB_BRIDGE_URL", value_parser = http_url)]
     github_bridge_url: Option<String>,
+    /// Where the API reaches the git bridge [default: http://127.0.0.1:8103]
+    #[arg(long, env = "API_GIT_BRIDGE_URL", value_parser = http_url)]
+    git_bridge_url: Option<String>,
     /// RabbitMQ's URL, with the bridge's user and password
     #[arg(long, env = "RABBITMQ_BRIDGE_URL", hide_env_values = true)]
     rabbitmq_url: Option<String>,
@@ -68,13 +71,14 @@ impl Addresses {
         )
     }
 
-    fn of_api(&self) -> [Line; 5] {
+    fn of_api(&self) -> [Line; 6] {
         [
             ("API_PUBLIC_URL", &self.public_url, 8080),
             (gateway::URL, &self.gateway_url, 8100),
             (realtime::URL, &self.realtime_url, 8095),
             (sandboxes::URL, &self.sandbox_url, 8098),
             (crate::bridges::GITHUB_URL, &self.github_bridge_url, 8096),
+            (crate::bridges::GIT_URL, &self.git_bridge_url, 8103),
         ]
         .map(|(name, chosen, port)| {
             Line::or_default(name, given(chosen), &crate::probe::local_url(port))

@@ -17,3 +17,20 @@ pub const BIND: &str = "GATEWAY_BIND";
 
 /// The API's setting with the same address, which it passes on to agents.
 pub const URL: &str = "GATEWAY_URL";
+
+/// Settings of the bridge that embeds knowledge, which it is given too.
+pub const SHARED: [&str; 2] = ["OPENAI_API_KEY", "OPENAI_BASE_URL"];
+
+/// Whether no other process is given this setting.
+pub fn owns(setting: &str) -> bool {
+    setting != URL
+        && (setting.starts_with("GATEWAY_")
+            || setting.starts_with("ANTHROPIC_")
+            || is_of_provider(setting))
+}
+
+/// Whether the setting configures a provider: once chosen, it is kept as secrets are.
+pub fn is_of_provider(setting: &str) -> bool {
+    setting.starts_with("GATEWAY_PROVIDER_")
+        || ["ANTHROPIC_API_KEY", "ANTHROPIC_BASE_URL", "GEMINI_API_KEY"].contains(&setting)
+}

@@ -25,6 +25,7 @@ pub mod realtime;
 pub mod recovery_check;
 pub mod requirements;
 pub mod sandboxes;
+pub mod settings;
 pub mod tool_checks;
 
 /// An environment variable, unless it is empty.

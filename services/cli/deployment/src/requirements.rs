@@ -3,6 +3,9 @@
 use anyhow::{Context, Result};
 use sqlx::{PgConnection, Row};
 
+/// Run in the database of a server that devart has made itself.
+pub const OWN_DATABASE: &str = include_str!("own_database.sql");
+
 /// The version of pg_devart that these programs need.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

@@ -13,6 +13,7 @@ pub mod columns;
 pub mod commands;
 pub mod coverage;
 pub mod documents;
+pub mod git;
 pub mod given_keys;
 pub mod ids;
 pub mod names;

@@ -22,6 +22,13 @@ impl Tool {
         Ok(Self { name, major })
     }
 
+    fn command(&self) -> Command {
+        match devart_common::archive::find() {
+            Some(archive) => archive.postgres(self.name),
+            None => Command::new(self.path()),
+        }
+    }
+
     /// Finds the program: next to the `pg_config` that `DEVART_PG` names, else in Debian's folder
     /// for the server's version, else on the `PATH`.
     fn path(&self) -> PathBuf {
@@ -45,7 +52,7 @@ impl Tool {
             .split('&')
             .filter(|it| !it.starts_with("password="))
             .collect();
-        let mut command = Command::new(self.path());
+        let mut command = self.command();
         command.arg(format!("--dbname={address}?{}", parameters.join("&")));
         command.arg("--no-password").args(arguments);
         let password = libpq_url::login(url)?.password;
@@ -57,7 +64,7 @@ impl Tool {
 
     /// Runs it without a database and returns its output.
     pub fn run_offline(&self, arguments: &[&OsStr]) -> Result<String> {
-        self.output(Command::new(self.path()).args(arguments))
+        self.output(self.command().args(arguments))
     }
 
     fn output(&self, command: &mut Command) -> Result<String> {

@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, bail};
-use devart_common::database;
+use anyhow::{Context, Result, bail, ensure};
 use devart_common::installation::Installation;
 use devart_common::layout::Layout;
+use devart_common::{archive, database};
 use sqlx::{Connection, PgConnection};
 
 use crate::project;
+use crate::session::Session;
 
 const DATABASE_URL: &str = "DATABASE_URL";
 
@@ -33,7 +34,19 @@ impl Target {
 
     /// `DATABASE_URL` if the user set it, else the database of this clone. Where a clone is set up,
     /// a `DATABASE_URL` from a sourced `.devart/env` does not count: it may be stale.
+    ///
+    /// The embedded installation ignores `DATABASE_URL`, which in a user's repository belongs to their
+    /// own application. It gives way to a login.
     pub fn find() -> Result<Self> {
+        if let Some(layout) = Layout::find().ok().filter(|it| it.embedded().is_some()) {
+            ensure!(
+                Session::load()?.is_none(),
+                "this command needs the database. To use the embedded installation, run `devart logout`"
+            );
+            let url = Installation::open(&layout)?.database_url()?.to_owned();
+            let origin = Origin::Clone(layout.repo);
+            return Ok(Self { url, origin });
+        }
         let from_environment = |url| Self {
             url,
             origin: Origin::Environment,
@@ -75,6 +88,7 @@ impl Target {
         let origin = match &self.origin {
             Origin::Option => "--database-url".to_owned(),
             Origin::Environment => DATABASE_URL.to_owned(),
+            Origin::Clone(folder) if archive::find().is_some() => folder.display().to_string(),
             Origin::Clone(folder) => format!("the clone in {}", folder.display()),
         };
         Ok(format!(

@@ -22,6 +22,9 @@ pub struct Options {
     /// Number of tasks to run at once
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=100))]
     pub concurrency: u16,
+    /// Work on one attempt of this task, and exit
+    #[arg(long, value_name = "ID", hide = true)]
+    pub task: Option<uuid::Uuid>,
     /// Fail an attempt that runs longer than this
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..))]
     pub timeout: Option<u32>,

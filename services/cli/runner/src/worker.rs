@@ -93,7 +93,7 @@ fn handle_signals(
                 _ = interrupt.recv() => (),
                 _ = hangup.recv() => (),
             }
-            match drain.send_replace(true) {
+            match drain.send_replace(true) || worker.options.task.is_some() {
                 true => {
                     worker.api.stop_waiting();
                     worker.leases.requeue_all("the runner is shutting down");
@@ -104,7 +104,7 @@ fn handle_signals(
     })
 }
 
-/// Returns only if the API refuses the agent.
+/// Returns only if the API refuses the agent, or after the one task of `--task` has begun.
 async fn claim_tasks(worker: &Arc<Worker>) -> Result<()> {
     // A heartbeat tells the database which tasks the agent takes, so one must precede the claims.
     loop {
@@ -118,8 +118,15 @@ async fn claim_tasks(worker: &Arc<Worker>) -> Result<()> {
     }
     loop {
         let slot = worker.slots.clone().acquire_owned().await?;
-        let Some(task) = claim(&worker.api).await? else {
-            continue;
+        let claimed = match worker.options.task {
+            Some(id) => start(&worker.api, id).await?,
+            None => claim(&worker.api).await?,
+        };
+        let is_only = worker.options.task.is_some();
+        let task = match claimed {
+            Some(task) => task,
+            None if is_only => return Ok(()),
+            None => continue,
         };
         let lease = Lease::deserialize(&task).context("reading a claimed task")?;
         let interrupted = worker.leases.add(lease);
@@ -141,6 +148,20 @@ async fn claim_tasks(worker: &Arc<Worker>) -> Result<()> {
             worker.leases.remove(lease);
             drop(slot);
         });
+        if is_only {
+            return Ok(());
+        }
+    }
+}
+
+/// `None` if another agent has the task, or it has to wait.
+async fn start(api: &Api, id: Uuid) -> Result<Option<Value>> {
+    match api
+        .change(Method::POST, &format!("/api/tasks/{id}/start"), &json!({}))
+        .await
+    {
+        Err(failure) if failure.status == Some(409) => Ok(None),
+        started => Ok(Some(started?)),
     }
 }
 

@@ -53,7 +53,7 @@ impl Servers {
         let secrets = Secrets::settle(&chosen, &recorded);
         let running = supervisor::running(layout)?.is_some();
         if !running {
-            supervisor::orphans::stop(layout)?;
+            supervisor::stop(layout)?;
         }
         let mut reservations = Reservations::default();
         let ports = Ports::settle(&layout.ports_file(), &chosen, &mut reservations)?;
@@ -173,7 +173,7 @@ impl Drop for InFront {
             return;
         };
         // Ctrl-C reached it too, as part of our process group; a second request does no harm.
-        process.end(Signal::SIGTERM, parts::stop_timeout());
+        process.end(Signal::SIGTERM, supervisor::STOP_TIMEOUT);
     }
 }
 
@@ -207,7 +207,7 @@ fn start_supervisor(layout: &Layout, foreground: bool) -> Result<Option<InFront>
     if foreground {
         return InFront::start(layout).map(Some);
     }
-    supervisor::spawn_detached(layout)?;
+    supervisor::spawn_detached(layout, &layout.bin_dir().join("devart-dev"))?;
     Ok(None)
 }
 

@@ -5,6 +5,7 @@ use devart_operator::people;
 use devart_operator::target::Target;
 
 use crate::checks::{Check, Finding, bad, report};
+use crate::probe::PartHealth;
 use crate::{
     default_checks, github_checks, health, model_checks, policy_checks, recovery_check,
     requirements, tool_checks,
@@ -13,6 +14,11 @@ use crate::{
 /// Checks the database of `DATABASE_URL`, its server and its services.
 pub async fn run() -> Result<()> {
     let target = Target::find()?;
+    check(&target, health::all(&target).await?).await
+}
+
+/// As [`run`], with the health of these parts.
+pub async fn check(target: &Target, parts: Vec<PartHealth>) -> Result<()> {
     let mut checks = Vec::new();
     for problem in requirements::unmet(&mut target.connect().await?).await? {
         let (what, mend) = (problem.what, problem.fix);
@@ -25,13 +31,14 @@ pub async fn run() -> Result<()> {
             finding,
         });
     }
-    let parts = health::all(&target).await?;
     if parts
         .iter()
         .any(|it| it.name == "migrations" && it.outcome.is_ok())
     {
         checks.extend(recovery_check::run(&mut target.connect().await?).await);
-        checks.extend(accounts(&target).await);
+        if !target.is_of_clone() {
+            checks.extend(accounts(target).await);
+        }
         checks.extend(model_checks::run(&mut target.connect().await?).await);
         checks.extend(policy_checks::run(&mut target.connect().await?).await);
         checks.extend(default_checks::run(&mut target.connect().await?).await);

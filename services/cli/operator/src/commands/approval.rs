@@ -120,6 +120,18 @@ pub async fn revise(it: &Refuse) -> Result<()> {
     refuse(it, "revise").await
 }
 
+/// Votes as the current user. `name` is `approve`, `reject` or `revise`.
+pub async fn vote(id: Uuid, name: &str, comment: Option<&str>) -> Result<()> {
+    let decision = Decision {
+        approval: &id.to_string().parse().map_err(|it| anyhow!("{it}"))?,
+        name,
+        comment,
+        amount: None,
+        delegate_to: None,
+    };
+    decide(&decision, None).await
+}
+
 /// Exits with 2, as clap does for the arguments that it checks itself.
 fn usage_error(message: String) -> ! {
     clap::Error::raw(clap::error::ErrorKind::InvalidValue, message + "\n").exit()

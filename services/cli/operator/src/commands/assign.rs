@@ -1,10 +1,11 @@
-//! `devart assign`: asks a coding agent for a pull request, in one repository or in many.
+//! `devart assign`: asks a coding agent for a change, in one repository or in many.
 
 mod campaign;
-mod clone;
+pub mod clone;
 mod definition;
-pub(super) mod follow;
+pub mod follow;
 pub(super) mod instructions;
+mod own_runner;
 mod problems;
 
 use std::path::PathBuf;
@@ -21,6 +22,7 @@ use crate::remote::{Remote, without_nulls};
 use crate::table::{self, Format, plain};
 use crate::{api, names};
 use instructions::Instructions;
+pub use own_runner::{OwnRunner, Request};
 use problems::Needs;
 
 /// The arguments that only a new assignment has. clap leaves a group empty if it contains another.
@@ -46,7 +48,7 @@ const NEW: [&str; 15] = [
 #[derive(Debug, Args)]
 pub struct Assign {
     /// What the agent should change; with --continue, the next message
-    #[arg(required_unless_present_any = ["prompt_file", "show", "script"])]
+    #[arg(required_unless_present_any = ["prompt_file", "show", "script", "resume"])]
     prompt: Option<String>,
     /// Read the prompt from a file
     #[arg(long, value_name = "FILE", conflicts_with = "prompt")]
@@ -57,8 +59,17 @@ pub struct Assign {
     /// Print the state of this assignment
     #[arg(long, value_name = "ID", conflicts_with_all = NEW, conflicts_with_all = ["prompt", "prompt_file", "continued"])]
     show: Option<GivenId>,
+    /// Go on with this assignment, after Ctrl-C or a decision in the inbox
+    #[arg(long, value_name = "ID", conflicts_with_all = NEW, conflicts_with_all = ["prompt", "prompt_file", "continued", "show", "json"])]
+    resume: Option<GivenId>,
     #[command(flatten)]
     new: New,
+    /// The options for a folder on your own installation.
+    #[command(flatten)]
+    pub runner: OwnRunner,
+    /// Set up what is missing in your own installation without asking
+    #[arg(short, long)]
+    pub yes: bool,
     /// Repeating the command with the same key starts nothing again
     #[arg(long, value_name = "KEY")]
     idempotency_key: Option<String>,
@@ -72,7 +83,7 @@ pub struct Assign {
 /// The options of a new assignment.
 #[derive(Debug, Args)]
 struct New {
-    /// The repository; repeat it or use * for a campaign [default: the current clone's origin]
+    /// The repository; repeat it or use * for a campaign [default: the current folder, or its origin]
     #[arg(long = "repo", value_name = "OWNER/NAME", value_parser = names::name)]
     repositories: Vec<String>,
     #[command(flatten)]
@@ -83,7 +94,7 @@ struct New {
     /// Go on although the work names .github/workflows, and the rule forbids changing them
     #[arg(long)]
     ignore_workflows: bool,
-    /// The branch to change [default: the rule's base, or else the default branch]
+    /// The branch to change [default: the current folder's branch, the rule's base, or the default branch]
     #[arg(long, value_name = "BRANCH")]
     base: Option<String>,
     /// The most that the assignment or the whole campaign may spend
@@ -129,8 +140,68 @@ impl New {
     }
 }
 
+impl Assign {
+    fn read_prompt(&self) -> Result<Option<String>> {
+        match &self.prompt_file {
+            Some(file) => text_file::read(file).map(Some),
+            None => Ok(self.prompt.clone()),
+        }
+    }
+
+    /// Creates or continues the assignment. It first prints what that would lack.
+    async fn send(&self, remote: &Remote, prompt: &str, has_runner: bool) -> Result<Value> {
+        let (path, body, repository, needs) = match &self.continued {
+            Some(id) => {
+                let path = format!("/api/assignments/{}", remote.resolve(id, &["task"]).await?);
+                let repository = plain(&remote.get(&path).await?["repository"]);
+                (
+                    format!("{path}/messages"),
+                    json!({"message": prompt}),
+                    repository,
+                    Needs::default(),
+                )
+            }
+            None => {
+                let mut body = self.new.instructions.read()?;
+                body["prompt"] =
+                    json!(Some(prompt).filter(|it| !it.is_empty() || body["script"].is_null()));
+                let needs = Needs::of(&self.new, &body);
+                (
+                    "/api/assignments".to_owned(),
+                    body,
+                    self.new.repositories[0].clone(),
+                    needs,
+                )
+            }
+        };
+        problems::report(
+            remote,
+            &repository,
+            Needs {
+                has_runner,
+                ..needs
+            },
+        )
+        .await?;
+        let body = match self.continued {
+            Some(_) => body,
+            None => creation(remote, &self.new, body).await?,
+        };
+        let once = Remote::to_read()
+            .await?
+            .with_idempotency_key(self.idempotency_key.clone());
+        once.post(&path, &body).await
+    }
+}
+
 /// Runs the command through the API.
-pub async fn run(it: &Assign) -> Result<()> {
+pub async fn run(mut it: Assign) -> Result<()> {
+    ensure!(
+        it.runner == OwnRunner::default() && it.resume.is_none(),
+        "--resume, --preset, --model, --egress, --mount and --env are for the runner that `devart \
+         assign` starts in a folder, on your own installation and without a work rule of yours. \
+         Here, `devart agent run` does the work"
+    );
     if let Some(id) = &it.show {
         let remote = Remote::to_read().await?;
         let path = format!("/api/assignments/{}", remote.resolve(id, &["task"]).await?);
@@ -142,18 +213,18 @@ pub async fn run(it: &Assign) -> Result<()> {
         }
         return Ok(());
     }
-    let prompt = match &it.prompt_file {
-        Some(file) => Some(text_file::read(file)?),
-        None => it.prompt.clone(),
-    };
+    let prompt = it.read_prompt()?;
     let prompt = prompt.as_deref();
     ensure!(
         it.new.instructions.script.is_none() || it.new.name.is_some(),
         "--script needs --name. The name identifies the work, so that a corrected script opens no \
          second pull request"
     );
+    if it.continued.is_none() && it.new.repositories.is_empty() {
+        clone::adopt(&Remote::to_read().await?, &mut it.new).await?;
+    }
     if it.new.is_campaign() {
-        return campaign::run(it, prompt).await;
+        return campaign::run(&it, prompt).await;
     }
     let prompt = prompt.unwrap_or_default();
     ensure!(
@@ -162,12 +233,7 @@ pub async fn run(it: &Assign) -> Result<()> {
          'acme/*'"
     );
     let remote = Remote::to_change().await?;
-    let (path, body) = match &it.continued {
-        Some(id) => continuation(&remote, id, prompt).await?,
-        None => creation(&remote, &it.new, prompt).await?,
-    };
-    let remote = remote.with_idempotency_key(it.idempotency_key.clone());
-    let assignment = remote.post(&path, &body).await?;
+    let assignment = it.send(&remote, prompt, false).await?;
     let id = api::text(&assignment, "id")?;
     match it.format.json {
         true => table::print_json(&assignment),
@@ -180,18 +246,8 @@ pub async fn run(it: &Assign) -> Result<()> {
     }
 }
 
-/// The path and the body of the request for a new assignment.
-async fn creation(remote: &Remote, it: &New, prompt: &str) -> Result<(String, Value)> {
-    let repository = match it.repositories.first() {
-        Some(name) => name.clone(),
-        None => clone::origin()?,
-    };
-    let mut body = it.instructions.read()?;
-    body["prompt"] = json!(prompt);
-    problems::report(remote, &repository, Needs::of(it, &body)).await?;
-    if it.repositories.is_empty() {
-        clone::warn_about_local_work(it.base.as_deref(), it.instructions.environment.is_some());
-    }
+/// Completes the request for a new assignment, and uploads its files.
+async fn creation(remote: &Remote, it: &New, body: Value) -> Result<Value> {
     let (mut depends_on, mut uploads) = (Vec::new(), Vec::new());
     for given in &it.depends_on {
         depends_on.push(remote.resolve(given, &["task"]).await?);
@@ -200,17 +256,9 @@ async fn creation(remote: &Remote, it: &New, prompt: &str) -> Result<(String, Va
         uploads.push(files::upload(remote, path).await?);
     }
     let others = json!({
-        "repository": repository, "title": it.title, "base": it.base,
+        "repository": it.repositories[0], "title": it.title, "base": it.base,
         "budget_usd": it.budget.map(table::number), "files": uploads, "depends_on": depends_on,
         "untrusted": it.untrusted, "dry_run": it.dry_run.then_some(true),
     });
-    let body = without_nulls(instructions::joined(body, others));
-    Ok(("/api/assignments".to_owned(), body))
-}
-
-async fn continuation(remote: &Remote, id: &GivenId, message: &str) -> Result<(String, Value)> {
-    let path = format!("/api/assignments/{}", remote.resolve(id, &["task"]).await?);
-    let repository = plain(&remote.get(&path).await?["repository"]);
-    problems::report(remote, &repository, Needs::default()).await?;
-    Ok((format!("{path}/messages"), json!({"message": message})))
+    Ok(without_nulls(instructions::joined(body, others)))
 }

@@ -17,6 +17,7 @@ use serde_json::json;
 use self::actions::Action;
 use self::selection::{Selected, Selection, Whole, quoted};
 use super::assign::follow;
+use crate::ids::GivenId;
 use crate::remote::Remote;
 use crate::table::{self, Column, Format};
 
@@ -58,6 +59,13 @@ pub enum Command {
     Merge(merge::Merge),
     /// Cancel the campaign, pause its schedules and close its pull requests
     Close(Action),
+    /// Say that an assignment's branch was merged or declined, where devart cannot find that out
+    Settle {
+        /// The id of an assignment in a folder, or on a host other than GitHub
+        id: GivenId,
+        #[arg(value_parser = ["merged", "declined"])]
+        outcome: String,
+    },
 }
 
 /// Runs a subcommand.
@@ -76,6 +84,7 @@ pub async fn run(command: &Command) -> Result<()> {
         Command::Update(it) => actions::on_pull_requests(it, "update", None).await,
         Command::Merge(it) => merge::run(it).await,
         Command::Close(it) => actions::close(it).await,
+        Command::Settle { id, outcome } => settle(id, outcome).await,
     }
 }
 
@@ -85,6 +94,17 @@ async fn list(format: Format) -> Result<()> {
     let advice =
         "No campaigns yet. To start one: devart assign PROMPT --repo 'OWNER/*' --name NAME";
     format.list(campaigns?, &COLUMNS, advice);
+    Ok(())
+}
+
+async fn settle(id: &GivenId, outcome: &str) -> Result<()> {
+    let remote = Remote::to_change().await?;
+    let path = format!(
+        "/api/assignments/{}/settle",
+        remote.resolve(id, &["task"]).await?
+    );
+    remote.post(&path, &json!({"outcome": outcome})).await?;
+    say!("It counts as {outcome}.");
     Ok(())
 }
 

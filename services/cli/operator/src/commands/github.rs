@@ -135,20 +135,20 @@ pub struct SetRule {
 /// Runs the command.
 pub async fn run(command: Github) -> Result<()> {
     match command {
-        Github::Rules { command, format } => {
-            let remote = &Remote::to_operate(command.is_none()).await?;
-            match command {
-                None => list_rules(remote, format).await,
-                Some(Rules::Set(it)) => set_rule(remote, &it).await,
-                Some(Rules::Remove { repository, event }) => {
-                    remove_rule(remote, &repository, &event).await
-                }
-            }
-        }
+        Github::Rules { command, format } => rules(command, format).await,
         Github::Issues(it) => issues::list(&it).await,
         Github::Deliveries { limit, format } => deliveries(limit, format).await,
         Github::Redeliver { delivery_id } => redeliver(&delivery_id).await,
         Github::AppManifest(it) => app::show(&it),
+    }
+}
+
+pub(super) async fn rules(command: Option<Rules>, format: Format) -> Result<()> {
+    let remote = &Remote::to_operate(command.is_none()).await?;
+    match command {
+        None => list_rules(remote, format).await,
+        Some(Rules::Set(it)) => set_rule(remote, &it).await,
+        Some(Rules::Remove { repository, event }) => remove_rule(remote, &repository, &event).await,
     }
 }
 

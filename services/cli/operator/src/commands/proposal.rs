@@ -51,15 +51,31 @@ async fn last_proposal(remote: &Remote, id: Uuid) -> Result<Option<String>> {
     Ok(turns.and_then(|it| it.iter().rev().find_map(proposal_of)))
 }
 
-/// `devart task diff`
-pub(super) async fn of_task(given: &GivenId, format: Format) -> Result<()> {
-    let remote = Remote::to_read().await?;
+/// The last turn of an assignment. Any other task stands for itself.
+pub(super) async fn last_turn(remote: &Remote, given: &GivenId) -> Result<Uuid> {
     let id = remote.resolve(given, &["task"]).await?;
-    let proposal_id = last_proposal(&remote, id).await?;
+    let assignment = find(remote, &format!("/api/assignments/{id}")).await?;
+    let last = assignment
+        .as_ref()
+        .and_then(|it| it["turns"].as_array()?.last());
+    Ok(last
+        .and_then(|it| it["task_id"].as_str()?.parse().ok())
+        .unwrap_or(id))
+}
+
+/// The newest change of a turn or an assignment.
+pub(super) async fn newest(remote: &Remote, given: &GivenId) -> Result<Value> {
+    let id = remote.resolve(given, &["task"]).await?;
+    let proposal_id = last_proposal(remote, id).await?;
     let proposal_id = proposal_id.with_context(|| {
         format!("the task has no proposal; `devart task download {id}` gets any changed files")
     })?;
-    let proposal = remote.get(&format!("/api/proposals/{proposal_id}")).await?;
+    remote.get(&format!("/api/proposals/{proposal_id}")).await
+}
+
+/// `devart task diff`
+pub(super) async fn of_task(given: &GivenId, format: Format) -> Result<()> {
+    let proposal = newest(&Remote::to_read().await?, given).await?;
     match format.json {
         true => table::print_json(&proposal),
         false => print(&proposal),
@@ -85,6 +101,16 @@ pub(super) fn print(proposal: &Value) {
     let [own, all] =
         [proposal, issue].map(|it| decimal(&it["cost_usd"]).unwrap_or_default().normalize());
     say!("cost: ${own} for this turn, ${all} for all turns");
+    let models = Vec::from_iter(
+        proposal["models"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(plain),
+    );
+    if !models.is_empty() {
+        say!("model: {}", one_line(&models.join(", ")));
+    }
     if let Some(made_by) = proposal["made_by"].as_str().filter(|it| *it != "agent") {
         say!("{}", maker(made_by));
     }
@@ -136,9 +162,12 @@ fn print_published_texts(proposal: &Value) {
         Value::Null if is_new => &proposal["title"],
         title => title,
     };
-    print_text("the pull request's title", title);
-    for key in ["labels", "reviewers"] {
-        print_paths(&format!("the pull request's {key}"), &proposal[key]);
+    let is_on_github = proposal["issue"]["host"] != "git";
+    if is_on_github {
+        print_text("the pull request's title", title);
+        for key in ["labels", "reviewers"] {
+            print_paths(&format!("the pull request's {key}"), &proposal[key]);
+        }
     }
     let has_files = proposal["files"].as_array().is_none_or(|it| !it.is_empty());
     if has_files || proposal["merge_commit"].is_string() {
@@ -153,8 +182,9 @@ fn print_published_texts(proposal: &Value) {
     };
     print_text(label, &proposal["body"]);
     if proposal["reply"] != proposal["body"] {
-        print_text("the reply on GitHub", &proposal["reply"]);
-    } else if !is_new {
+        let place = if is_on_github { " on GitHub" } else { "" };
+        print_text(&format!("the reply{place}"), &proposal["reply"]);
+    } else if !is_new && is_on_github {
         say!("\nThe summary is also the reply on GitHub.");
     }
 }

@@ -84,6 +84,9 @@ pub enum Task {
     Diff {
         /// Task ID or its last 8 characters
         id: GivenId,
+        /// In a clone: print it with its commit's message, for git am or git apply
+        #[arg(long, conflicts_with = "json")]
+        patch: bool,
         #[command(flatten)]
         format: Format,
     },
@@ -253,7 +256,10 @@ pub async fn run(command: Task) -> Result<()> {
             show(&task, format);
             Ok(())
         }
-        Task::Diff { id, format } => proposal::of_task(&id, format).await,
+        Task::Diff {
+            id, patch: true, ..
+        } => super::checkout::print_patch(&id).await,
+        Task::Diff { id, format, .. } => proposal::of_task(&id, format).await,
         Task::Cancel {
             id,
             reason,

@@ -12,8 +12,8 @@ use devart_core::workflow;
 use devart_repository_file::{PATH, RepositoryFile};
 use serde_json::{Value, json};
 
+use super::New;
 use super::instructions::joined;
-use super::{New, clone};
 use crate::remote::without_nulls;
 use crate::table;
 use crate::yaml::write::block;
@@ -49,12 +49,8 @@ const ARGUMENTS: [(&str, &str); 18] = [
 /// Builds and validates the definition.
 pub fn build(it: &New, prompt: Option<&str>) -> Result<Value> {
     refuse_unsupported(it)?;
-    let patterns = match it.repositories.is_empty() {
-        true => vec![clone::origin()?],
-        false => it.repositories.clone(),
-    };
     let except = Some(&it.except).filter(|it| !it.is_empty());
-    let repositories = json!({"match": patterns, "except": except, "topic": it.topic});
+    let repositories = json!({"match": it.repositories, "except": except, "topic": it.topic});
     let assign = json!({
         "repositories": without_nulls(repositories), "prompt": prompt.map(literal),
         "base": it.base.as_deref().map(literal), "dry_run": it.dry_run.then_some(true),

@@ -1,10 +1,11 @@
 //! Prints an assignment's progress, and what its user can do next.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail, ensure};
 use devart_api_types::assignment::{Assignment, AssignmentSummary, AssignmentTurn};
+use devart_api_types::repository::RepositoryHost;
 use devart_common::output::one_line;
 use devart_core::coding::state::{ProposalState, State};
 use devart_core::coding::view::Action;
@@ -21,17 +22,29 @@ use crate::remote::{Refusal, Remote};
 use crate::table::plain;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// How many polls a task may spend in one waiting status before the reason is printed.
-const POLLS_BEFORE_REASON: u32 = 3;
+/// How long a task may be in one waiting status before the reason is printed.
+const PATIENCE: Duration = Duration::from_secs(3);
 
 /// Prints the unfinished turns until only a user can move the assignment on. Fails unless that is
 /// because of an outcome, a pull request or a diff that has not failed its verification.
 pub async fn follow(remote: &Remote, first: &Assignment) -> Result<()> {
+    let last = watch(remote, first, POLL_INTERVAL, |_| Ok(())).await?;
+    conclude(remote, last).await
+}
+
+/// Prints the unfinished turns, and returns the assignment when it is at rest. `on_poll` gets each
+/// state before that.
+pub async fn watch(
+    remote: &Remote,
+    first: &Assignment,
+    interval: Duration,
+    mut on_poll: impl FnMut(&Assignment) -> Result<()>,
+) -> Result<Assignment> {
     let path = format!("/api/assignments/{}", first.summary.id);
     let finished = first.turns.iter().filter(|it| it.status.has_ended());
     let mut readers = BTreeMap::from_iter(finished.map(|it| (it.task_id, None)));
-    let (mut waiting, mut polls) = (None, 0);
-    let assignment = loop {
+    let (mut waiting, mut since) = (None, None);
+    loop {
         // The state is read first, so that nothing written before the end is missed.
         let it: Assignment = serde_json::from_value(remote.poll(&path).await?)?;
         for turn in &it.turns {
@@ -49,20 +62,22 @@ pub async fn follow(remote: &Remote, first: &Assignment) -> Result<()> {
             slot.take_if(|_| turn.status.has_ended());
         }
         if is_at_rest(&it) || it.next_id.is_some() {
-            break it;
+            return Ok(it);
         }
+        on_poll(&it)?;
         let (task_id, status) = current_task(&it);
-        polls = if waiting == Some((task_id, status)) {
-            polls + 1
-        } else {
-            0
-        };
-        waiting = Some((task_id, status));
-        if polls == POLLS_BEFORE_REASON && status != TaskStatus::InProgress {
+        if waiting.replace((task_id, status)) != Some((task_id, status)) {
+            since = (status != TaskStatus::InProgress).then(Instant::now);
+        }
+        if since.take_if(|it| it.elapsed() >= PATIENCE).is_some() {
             print_reason(remote, task_id).await?;
         }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    };
+        tokio::time::sleep(interval).await;
+    }
+}
+
+/// Prints the state of an assignment that is at rest, and fails as [`follow`] does.
+pub async fn conclude(remote: &Remote, assignment: Assignment) -> Result<()> {
     say!("");
     print_state(remote, &assignment).await?;
     let AssignmentSummary { status, view, .. } = assignment.summary;
@@ -76,11 +91,16 @@ pub async fn follow(remote: &Remote, first: &Assignment) -> Result<()> {
     }
 }
 
+/// Prints the diff that waits for approval, if there is one, and returns that approval.
+pub async fn print_waiting_diff(remote: &Remote, it: &Assignment) -> Result<Option<Uuid>> {
+    let change = waiting_change(remote, it).await?.inspect(proposal::print);
+    Ok(change.and_then(|it| it["approval_id"].as_str()?.parse().ok()))
+}
+
+/// Prints what it waits for, and the commands that move it on.
 pub async fn print_state(remote: &Remote, it: &Assignment) -> Result<()> {
     let AssignmentSummary { id, view, .. } = &it.summary;
-    if let Some(change) = waiting_change(remote, it).await? {
-        let approval = plain(&change["approval_id"]);
-        proposal::print(&change);
+    if let Some(approval) = print_waiting_diff(remote, it).await? {
         say!(
             "\nThe diff waits for approval. Decide at {}, or:",
             remote.page(&format!("assignments/{id}"))
@@ -88,6 +108,7 @@ pub async fn print_state(remote: &Remote, it: &Assignment) -> Result<()> {
         say!("    devart approve {approval}");
         say!("    devart revise {approval} WHAT");
         say!("    devart reject {approval} WHY");
+        say!("To try it in your clone first: devart checkout {id}");
         say!("To see what happens next: devart assign --show {id} --follow");
         return Ok(());
     }
@@ -97,7 +118,10 @@ pub async fn print_state(remote: &Remote, it: &Assignment) -> Result<()> {
         one_line(&it.title),
     );
     let title = title.strip_prefix(&prefix).unwrap_or(&title);
-    let state = words(it.summary.outcome.map_or(view.state, State::from));
+    let state = match view.shown_state {
+        State::OnBranch | State::BranchGone => words(view.shown_state),
+        _ => words(it.summary.outcome.map_or(view.state, State::from)),
+    };
     say!(
         "{prefix}{title}\n{state}, ${} so far",
         it.summary.cost_usd.0.normalize()
@@ -141,9 +165,12 @@ async fn print_progress(remote: &Remote, it: &Assignment) -> Result<()> {
         pull_request,
         ..
     } = &it.summary;
-    if let Some(pull) = pull_request {
+    let is_on_github = it.summary.host == RepositoryHost::Github;
+    if let Some(pull) = pull_request.as_ref().filter(|_| is_on_github) {
         let url = one_line(pull.url.as_deref().unwrap_or_default());
         say!("pull request: {url} ({})", plain(&json!(pull.state)));
+    } else if pull_request.is_some() {
+        say!("branch: {}", it.branch);
     }
     // `devart why` says more about the other waits.
     let is_shown = view.state == State::InReview || view.shown_state == State::Publishing;
@@ -173,7 +200,7 @@ async fn print_progress(remote: &Remote, it: &Assignment) -> Result<()> {
     } else if !is_at_rest(it) {
         print_reason(remote, current_task(it).0).await?;
     } else if it.can_continue {
-        if pull_request.is_some() && !it.gets_webhooks {
+        if pull_request.is_some() && is_on_github && !it.gets_webhooks {
             say!("\nWithout webhooks, only failed checks and requests for changes start a turn.");
         }
         say!("\nTo send the agent a message: devart assign --continue {id} MESSAGE");

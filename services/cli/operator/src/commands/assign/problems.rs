@@ -12,9 +12,11 @@ use crate::target::Target;
 /// What distinguishes some work from that of a coding agent.
 #[derive(Clone, Copy, Default)]
 pub struct Needs {
-    is_dry_run: bool,
-    calls_no_model: bool,
-    changes_workflows: bool,
+    pub is_dry_run: bool,
+    pub calls_no_model: bool,
+    pub changes_workflows: bool,
+    /// Whether the command starts a runner itself, with a model.
+    pub has_runner: bool,
 }
 
 impl Needs {
@@ -23,6 +25,7 @@ impl Needs {
             .into_iter()
             .filter_map(|it| instructions[it].as_str());
         Self {
+            has_runner: false,
             is_dry_run: it.dry_run,
             calls_no_model: it.dry_run || instructions["prompt"].is_null(),
             changes_workflows: !it.ignore_workflows
@@ -38,7 +41,8 @@ pub async fn report(remote: &Remote, repository: &str, needs: Needs) -> Result<(
     let owner = repository.split('/').next().filter(|it| !it.contains('*'));
     let owner = owner.unwrap_or("OWNER");
     let example = repository.contains('*').then(|| format!("{owner}/NAME"));
-    let problems = list(remote, example.as_deref().unwrap_or(repository), needs).await?;
+    let mut problems = list(remote, example.as_deref().unwrap_or(repository), needs).await?;
+    problems.retain(|it| !needs.has_runner || it["is_blocking"] == true);
     // A runner that is registered in a clone belongs to a placeholder.
     let owns_no_runner = problems.iter().any(|it| it["code"] == "runner")
         && Target::find().is_ok_and(|it| it.is_of_clone())

@@ -76,7 +76,7 @@ pub async fn ask_and_send(
 }
 
 pub fn ask(question: &str) -> Result<()> {
-    confirm(&format!("\n{question}"), "nothing was sent to GitHub")
+    confirm(&format!("\n{question}"), "nothing was sent")
 }
 
 fn steps<'a>(

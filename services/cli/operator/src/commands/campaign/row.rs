@@ -71,7 +71,7 @@ pub(super) mod tests {
     pub fn row(changes: Value) -> CampaignAssignment {
         let (id, no) = (uuid::Uuid::nil(), json!({"is_offered": false}));
         let plain = json!({
-            "id": id, "run_id": id, "key": "k", "repository": "a/b", "status": "WAITING",
+            "id": id, "run_id": id, "key": "k", "repository": "a/b", "host": "github", "status": "WAITING",
             "state": "queued", "shown_state": "queued", "cost_usd": 0, "edited_tests": 0,
             "actions": {"ready": no, "update": no, "merge": no, "redo": no, "close": no, "message": no},
             "has_earlier_instructions": false, "is_verified": false, "has_no_new_failures": false,

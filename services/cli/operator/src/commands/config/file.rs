@@ -9,12 +9,13 @@ use serde_json::Value;
 use crate::remote::Refusal;
 use crate::yaml::{self, Document};
 
-const SECTIONS: [&str; 6] = [
+const SECTIONS: [&str; 7] = [
     "version",
     "settings",
     "budget",
     "models",
     "tool_servers",
+    "repositories",
     "projects",
 ];
 

@@ -35,7 +35,7 @@ pub struct Activity {
 
 pub(super) async fn run(it: &Activity) -> Result<()> {
     let remote = Remote::to_read().await?;
-    let id = remote.resolve(&it.id, &["task"]).await?;
+    let id = crate::commands::proposal::last_turn(&remote, &it.id).await?;
     let mut reader = Reader::new(id, Format { json: it.json });
     loop {
         // The status is read first, so that no call made before the end is missed.

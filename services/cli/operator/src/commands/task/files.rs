@@ -12,6 +12,7 @@ use url::form_urlencoded::byte_serialize;
 
 use super::workspace;
 use crate::api;
+use crate::commands::proposal;
 use crate::ids::GivenId;
 use crate::remote::{Refusal, Remote};
 use crate::table::{Column, Format};
@@ -67,7 +68,8 @@ pub async fn upload(remote: &Remote, path: &Path) -> Result<String> {
 }
 
 pub async fn list(it: &Files) -> Result<()> {
-    let (_, files) = files_of(&Remote::to_read().await?, &it.id).await?;
+    let files = files_of(&Remote::to_read().await?, &it.id).await?;
+    let files = Vec::from_iter(files.into_iter().map(|it| it.1));
     it.format.list(files, COLUMNS, "The task has no files.");
     Ok(())
 }
@@ -81,10 +83,11 @@ pub async fn download(it: &Download) -> Result<()> {
         return workspace::download(&it.id, it.workspace.as_deref(), it.output.as_deref()).await;
     };
     let remote = Remote::to_read().await?;
-    let (list, files) = files_of(&remote, &it.id).await?;
-    let file = files.iter().rfind(|file| file["name"] == *name);
-    let missing = || format!("the task has no file {name}; see `devart task files`");
-    let url = format!("{list}/{}", api::text(file.with_context(missing)?, "id")?);
+    let files = files_of(&remote, &it.id).await?;
+    let found = files.iter().rfind(|it| it.1["name"] == *name);
+    let (list, file) =
+        found.with_context(|| format!("the task has no file {name}; see `devart task files`"))?;
+    let url = format!("{list}/{}", api::text(file, "id")?);
     let response = remote.api().await?.follow(Method::GET, &url, None).await?;
     let content = response
         .bytes()
@@ -104,9 +107,18 @@ pub async fn download(it: &Download) -> Result<()> {
     Ok(())
 }
 
-/// The path of the list, and its items.
-async fn files_of(remote: &Remote, id: &GivenId) -> Result<(String, Vec<Value>)> {
-    let path = format!("/api/tasks/{}/files", remote.resolve(id, &["task"]).await?);
-    let files = serde_json::from_value(remote.get(&path).await?["items"].take())?;
-    Ok((path, files))
+/// Each file with the path of its list. An assignment also has the outputs of its last turn.
+async fn files_of(remote: &Remote, id: &GivenId) -> Result<Vec<(String, Value)>> {
+    let own = remote.resolve(id, &["task"]).await?;
+    let turn = Some(proposal::last_turn(remote, id).await?).filter(|it| *it != own);
+    let mut all = Vec::new();
+    for id in [own].into_iter().chain(turn) {
+        let path = format!("/api/tasks/{id}/files");
+        let files: Vec<Value> = serde_json::from_value(remote.get(&path).await?["items"].take())?;
+        let files = files
+            .into_iter()
+            .filter(|it| id == own || it["kind"] == "output");
+        all.extend(files.map(|it| (path.clone(), it)));
+    }
+    Ok(all)
 }

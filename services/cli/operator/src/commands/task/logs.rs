@@ -40,7 +40,7 @@ struct Reader {
 
 pub(super) async fn run(it: &Logs) -> Result<()> {
     let remote = Remote::to_read().await?;
-    let task_id = remote.resolve(&it.id, &["task"]).await?;
+    let task_id = crate::commands::proposal::last_turn(&remote, &it.id).await?;
     let format = Format { json: it.json };
     if it.follow {
         let task = follow(&remote, task_id, format).await?;

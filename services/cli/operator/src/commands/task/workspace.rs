@@ -20,7 +20,9 @@ struct Workspace {
 
 pub async fn download(id: &GivenId, name: Option<&str>, output: Option<&Path>) -> Result<()> {
     let remote = Remote::to_read().await?;
-    let id = remote.resolve(id, &["task"]).await?.to_string();
+    let id = crate::commands::proposal::last_turn(&remote, id)
+        .await?
+        .to_string();
     let workspace = choose(&remote, &id, name).await?;
     let archives = fetch(&remote, &id, &workspace).await;
     let archives =

@@ -27,7 +27,8 @@ pub fn print(pulls: &[Value]) -> Result<()> {
     let mut owners = BTreeMap::<String, Vec<(String, Wait)>>::new();
     for it in pulls {
         let owner = it["campaign"].as_str().or(it["assignment_id"].as_str());
-        let name = format!("{}#{}", plain(&it["repository"]), it["number"]);
+        let number = it["number"].as_i64().map(|it| format!("#{it}"));
+        let name = plain(&it["repository"]) + &number.unwrap_or_default();
         let waits = owners.entry(quoted(owner.unwrap_or_default())).or_default();
         waits.push((name, Wait::deserialize(it)?));
     }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Error, Result, ensure};
 use devart_common::layout::Layout;
 
-use super::{parts, running};
+use super::{STOP_TIMEOUT, running};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -19,7 +19,7 @@ pub fn request(layout: &Layout) -> Result<Vec<String>> {
     let started = Instant::now();
     while request_file(layout).exists() {
         ensure!(
-            running(layout)?.is_some() && started.elapsed() < parts::stop_timeout(),
+            running(layout)?.is_some() && started.elapsed() < STOP_TIMEOUT,
             "the supervisor did not apply the settings. Run `devart down`, then `devart up`"
         );
         std::thread::sleep(POLL_INTERVAL / 5);

@@ -12,8 +12,6 @@ use nix::sys::signal::Signal;
 
 use super::process::Process;
 use super::record::{self, Recorded};
-use crate::ports::Ports;
-use crate::rabbitmq;
 
 /// Stops every left-over server of this installation; gives the names of those that had to be ended
 /// by force. To be called while no supervisor runs.
@@ -33,10 +31,6 @@ pub fn stop(layout: &Layout) -> Result<Vec<String>> {
     left.extend(postmaster(layout).map(|process| ("postgres".to_owned(), process)));
     let forced = end(left);
     if record_file.exists() {
-        // RabbitMQ's port mapper is nobody's child.
-        if let Some(ports) = Ports::recorded(&layout.ports_file()).filter(|_| other.is_none()) {
-            rabbitmq::stop_port_mapper(ports.rabbitmq.epmd);
-        }
         std::fs::remove_file(record_file).context("removing the record of the parts")?;
     }
     Ok(forced)

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
+use std::net::{Ipv4Addr, TcpListener};
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
-
-use super::is_free;
 
 /// The ports that a starting stack has reserved, until this value is dropped.
 ///
@@ -16,7 +15,7 @@ pub struct Reservations(BTreeMap<u16, UnixDatagram>);
 
 impl Reservations {
     /// Reserves a port. Returns false if another stack has reserved it.
-    pub(super) fn add(&mut self, port: u16) -> bool {
+    pub fn add(&mut self, port: u16) -> bool {
         if self.0.contains_key(&port) {
             return true;
         }
@@ -32,7 +31,10 @@ impl Reservations {
     }
 
     /// Reserves a port unless it is reserved or in use.
-    pub(super) fn add_if_free(&mut self, port: u16) -> bool {
+    pub fn add_if_free(&mut self, port: u16) -> bool {
+        if self.0.contains_key(&port) {
+            return false;
+        }
         // In this order: the probe listens for a moment, which could fail another stack's server.
         let is_added = self.add(port) && is_free(port);
         if !is_added {
@@ -40,4 +42,9 @@ impl Reservations {
         }
         is_added
     }
+}
+
+/// Whether no process listens on this port of 127.0.0.1.
+pub fn is_free(port: u16) -> bool {
+    TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok()
 }
