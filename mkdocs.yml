@@ -15,6 +15,8 @@ not_in_nav: design/*.md
 nav:
   - README.md
   - Work with a coding agent:
+      - guides/first-diff.md
+      - guides/folders.md
       - guides/assignments.md
       - guides/repositories.md
       - guides/reviewing-proposals.md
@@ -93,6 +95,9 @@ nav:
       - reference/budgets.md
       - reference/sandboxes.md
       - reference/runner.md
+      - reference/repository-file.md
+      - reference/campaigns.md
+      - reference/assignments.md
       - reference/issue-turns.md
       - reference/langgraph.md
       - reference/application-api.md
@@ -103,7 +108,6 @@ nav:
       - reference/cli-behavior.md
       - reference/console.md
       - reference/erasure-scope.md
-      - reference/deployment-tests.md
       - reference/older-upgrades.md
       - performance.md
   - Operations:
@@ -113,7 +117,9 @@ nav:
       - operations/packages.md
       - operations/images.md
       - operations/runners.md
+      - operations/git-bridge.md
       - operations/local.md
+      - operations/embedded.md
       - operations/database.md
       - operations/secrets.md
       - operations/network.md
