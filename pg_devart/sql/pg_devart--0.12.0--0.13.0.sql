@@ -65,3 +65,11 @@ CREATE  FUNCTION devart_private."read_location"(
 IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'read_location_wrapper';
+
+CREATE  FUNCTION devart_private."repeats_a_twin"(
+	"call" jsonb, /* RawJsonb */
+	"twins" jsonb /* RawJsonb */
+) RETURNS bool /* Result < bool, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'repeats_a_twin_wrapper';

@@ -818,6 +818,14 @@ IMMUTABLE STRICT PARALLEL SAFE
 LANGUAGE c /* Rust */
 AS 'MODULE_PATHNAME', 'read_location_wrapper';
 
+CREATE  FUNCTION devart_private."repeats_a_twin"(
+	"call" jsonb, /* RawJsonb */
+	"twins" jsonb /* RawJsonb */
+) RETURNS bool /* Result < bool, ErrorReport > */
+IMMUTABLE STRICT PARALLEL SAFE
+LANGUAGE c /* Rust */
+AS 'MODULE_PATHNAME', 'repeats_a_twin_wrapper';
+
 CREATE  FUNCTION devart_private."require_same_by_now"(
 	"question" TEXT, /* Option < & str > */
 	"first" uuid DEFAULT NULL, /* Option < Uuid > */

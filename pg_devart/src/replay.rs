@@ -1,7 +1,7 @@
 //! The comparisons of `devart_core::replay`, for `sql/idempotent/replay/`.
 
 use devart_core::replay::contexts::{self, Context};
-use devart_core::replay::{arguments, calls, items, messages, misses, requests};
+use devart_core::replay::{arguments, calls, items, messages, misses, repeats, requests};
 use pgrx::pg_sys::panic::ErrorReport;
 use pgrx::prelude::*;
 use serde_json::json;
@@ -141,6 +141,13 @@ mod devart_private {
     fn compare_tool_calls(recorded: RawJsonb, call: RawJsonb) -> Result<RawJsonb, ErrorReport> {
         let verdict = calls::compare(&typed!(recorded), &typed!(call));
         Ok(RawJsonb::of(&json!(verdict)))
+    }
+
+    /// Takes a `repeats::Call` and an array of `repeats::Twin`.
+    #[pg_extern(immutable, parallel_safe)]
+    fn repeats_a_twin(call: RawJsonb, twins: RawJsonb) -> Result<bool, ErrorReport> {
+        let twins: Vec<repeats::Twin> = typed!(twins);
+        Ok(repeats::is_repeated(&typed!(call), &twins))
     }
 
     /// A call's number within its task, given its number within its attempt.

@@ -78,35 +78,33 @@ begin
 end
 $$;
 
--- Whether code repeats a `once` call of this attempt with the same arguments and context, within
--- the same step or tool call. A call is the model's if a response names its tool, or may know it by
--- another name.
+-- Whether code repeats a `once` call of this attempt within the same step or tool call.
 create or replace function devart_private.is_repeated_in_scope(
     p_call devart.tool_calls, p_context jsonb
 )
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return exists (
-        select from devart.tool_calls c
+    return devart_private.repeats_a_twin(jsonb_build_object(
+        'has_unique_names', exists (
+            select from devart_private.replay_attempts a
+            where a.task_id = p_call.task_id and a.attempt = p_call.attempt and a.has_unique_names),
+        'is_nested', exists (select from unnest(p_call.nested_in) n where n ^@ 'tool:'),
+        'context', p_context,
+        'times_requested', devart_private.times_requested(p_call),
+        'calls_requested', coalesce((
+            select jsonb_array_length(m.turn -> 'calls') from devart.model_calls m
+            where m.id = p_call.asked_by), 0)
+    ), to_jsonb(array(
+        select jsonb_build_object('outcome', c.outcome, 'context', x.fields,
+            'replays_change', o.changed_fields is not null)
+        from devart.tool_calls c
         left join devart_private.tool_contexts x on x.call_id = c.id
+        left join devart_private.tool_contexts o on o.call_id = c.replay_of
         where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt = p_call.attempt
           and c.attempt_occurrence <> p_call.attempt_occurrence
-          and c.outcome in ('running', 'succeeded')
           and c.nested_in is not distinct from p_call.nested_in
-          and c.asked_by is not distinct from p_call.asked_by
-          and coalesce(devart_private.difference_of_contexts(x.fields, p_context), '{}') = '{}'
-          -- A replay does not change a method's object again.
-          and not exists (
-              select from devart_private.tool_contexts o
-              where o.call_id = c.replay_of and o.changed_fields is not null)
-    ) and devart_private.times_requested(p_call) = 0 and not exists (
-        select from devart.model_calls m
-        where m.id = p_call.asked_by and jsonb_array_length(m.turn -> 'calls') > 1
-          and not exists (select from unnest(p_call.nested_in) n where n ^@ 'tool:')
-    ) and exists (
-        select from devart_private.replay_attempts a
-        where a.task_id = p_call.task_id and a.attempt = p_call.attempt and a.has_unique_names);
+          and c.asked_by is not distinct from p_call.asked_by)));
 end
 $$;
 

@@ -7,7 +7,7 @@
 //!   tell when a date is data. `misses` explains a miss.
 //! - Tool calls: `calls` compares a call with a recorded one, using `contexts`. `guard` ranks the
 //!   earlier calls that a `once` call may repeat, by their `arguments`. `items` tells the calls of
-//!   two conversations apart.
+//!   two conversations apart. `repeats` finds a call that code makes twice in one step.
 //! - `messages` and `passages` choose the text that a user is shown.
 
 pub mod arguments;
@@ -24,6 +24,7 @@ mod passages;
 pub mod present;
 mod prompts;
 mod quoted_dates;
+pub mod repeats;
 pub mod requests;
 mod words;
 
