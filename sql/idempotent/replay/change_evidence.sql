@@ -97,7 +97,8 @@ set search_path = pg_catalog, pg_temp as $$
             where s.effect = 'once' and s.tries > 0) e) d
 $$;
 
-create or replace function devart_private.approval_evidence_change(
+-- The lines of evidence that show the change itself. Null if the reader may not see them.
+create or replace function devart_private.details_of_change(
     p_approval devart.approvals, p_shows_prompts boolean
 )
 returns jsonb language plpgsql stable
@@ -106,6 +107,37 @@ declare
     v_first constant jsonb := p_approval.detail #> '{changed,0}';
     v_kind constant text := v_first ->> 'kind';
     v_passages jsonb;
+begin
+    if v_kind = 'repeated' then
+        return devart_private.evidence_line('Finished steps', (
+            select string_agg(s.key, e'\n' order by s.finished_at desc)
+            from devart_private.plain_steps(p_approval.subject_id) s
+            where s.status = 'DONE' and s.effect <> 'wait'));
+    elsif not p_shows_prompts then
+        return null;
+    elsif v_kind = 'message' then
+        return devart_private.messages_as_evidence(p_approval.subject_id, v_first,
+            (select c.asked_by from devart.tool_calls c where c.id = (v_first ->> 'call_id')::uuid),
+            (v_first ->> 'asked_by')::uuid);
+    end if;
+    v_passages := devart_private.passages_of_change(p_approval);
+    return devart_private.evidence_line(
+        case v_kind when 'request' then 'Before' else 'The prompt before' end, (
+        select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'removed') p
+    )) || devart_private.evidence_line(
+        case v_kind when 'request' then 'Now' else 'The prompt now' end, (
+        select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'added') p));
+end
+$$;
+
+create or replace function devart_private.approval_evidence_change(
+    p_approval devart.approvals, p_shows_prompts boolean
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_first constant jsonb := p_approval.detail #> '{changed,0}';
+    v_kind constant text := v_first ->> 'kind';
     v_lines jsonb := devart_private.evidence_line('What changed', concat_ws(e'\n', (
         select string_agg(devart_private.change_in_words(c), e'\n')
         from jsonb_path_query(p_approval.detail, '$.changed[0 to 2]') c
@@ -118,27 +150,9 @@ declare
         when v_kind = 'field'
         then 'Its values are not stored. A change in the prompt may have another cause.' end));
 begin
-    if v_kind = 'repeated' then
-        v_lines := v_lines || devart_private.evidence_line('Finished steps', (
-            select string_agg(s.key, e'\n' order by s.finished_at desc)
-            from devart_private.plain_steps(p_approval.subject_id) s
-            where s.status = 'DONE' and s.effect <> 'wait'));
-    elsif not p_shows_prompts then
-        v_lines := v_lines || devart_private.evidence_line(
-            'Not shown', 'Only users who may read this project''s prompts see the changed text.');
-    elsif v_kind = 'message' then
-        v_lines := v_lines || devart_private.messages_as_evidence(p_approval.subject_id, v_first,
-            (select c.asked_by from devart.tool_calls c where c.id = (v_first ->> 'call_id')::uuid),
-            (v_first ->> 'asked_by')::uuid);
-    else
-        v_passages := devart_private.passages_of_change(p_approval);
-        v_lines := v_lines || devart_private.evidence_line(
-            case v_kind when 'request' then 'Before' else 'The prompt before' end, (
-            select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'removed') p
-        )) || devart_private.evidence_line(
-            case v_kind when 'request' then 'Now' else 'The prompt now' end, (
-            select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'added') p));
-    end if;
+    v_lines := v_lines || coalesce(
+        devart_private.details_of_change(p_approval, p_shows_prompts), devart_private.evidence_line(
+            'Not shown', 'Only users who may read this project''s prompts see the changed text.'));
     return jsonb_build_object(
         'kind', 'changed', 'text', case v_kind when 'repeated' then 'Should this task continue?'
             else 'Is this the same work as before?' end,
@@ -179,15 +193,12 @@ begin
       and q.detail ? 'changed'
     order by q.id desc limit 1;
     if found and not p_request.detail ?| '{approver,repeats}' then
-        select format('It was approved before, but the task has changed. %s',
-            string_agg(case l ->> 'label'
-                when 'What changed' then devart_private.change_in_words(
-                    v_question.detail #> '{changed,0}')
-                else format('%s: "%s"', l ->> 'label', left(l ->> 'text', 100)) end, ' '))
+        select concat_ws(' ', 'It was approved before, but the task has changed.',
+            devart_private.change_in_words(v_question.detail #> '{changed,0}'),
+            string_agg(format('%s: "%s"', l ->> 'label', left(l ->> 'text', 100)), ' '))
         into v_warning
-        from jsonb_array_elements(devart_private.approval_evidence_change(
-            v_question, devart_private.shows_prompts(p_request.subject_id)) -> 'evidence') l
-        where l ->> 'label' !~ '^(Not shown|Done|Approv|Waiting|For the)';
+        from jsonb_array_elements(devart_private.details_of_change(
+            v_question, devart_private.shows_prompts(p_request.subject_id))) l;
         p_request.summary := left(format('%s. %s', rtrim(p_request.summary, '.'), v_warning), 500);
         p_request.detail := p_request.detail || jsonb_build_object('after_change', v_warning);
     end if;
