@@ -126,6 +126,7 @@ export const texts = {
   repositories: "Repositories",
   changed: "Changed",
   pulls: "Pull requests",
+  branches: "Branches",
   merged: (count: number) => `(${formatCount(count)} merged)`,
 
   budget: "Run's budget",

@@ -7,7 +7,7 @@ import { texts as runs } from "@/texts/runs";
 import { Button, Menu, useAction } from "@/ui";
 import { type Campaign, isOpenRun } from "@/ui/campaign";
 import type { StepRequest } from "@/ui/step-dialog";
-import { rowsFor } from "./campaign";
+import { hasOnlyBranches, rowsFor } from "./campaign";
 import { MergeOrderDialog } from "./MergeOrder";
 import { ReviseForm } from "./ReviseForm";
 
@@ -27,14 +27,15 @@ export function CampaignActions({ campaign, begin }: { campaign: Campaign; begin
   const diffs = rows.filter((it) => it.has_waiting_diff && !it.has_voted);
   const review = () => setSearch({ item: diffs[0]?.approval_id ?? undefined, open: undefined }, { push: true });
   const isOpen = isOpenRun(campaign.status) || rowsFor("close", rows).length > 0;
+  const merges = !hasOnlyBranches(rows);
   const buttons = [
     diffs.length > 0 && { title: texts.review(diffs.length), icon: FileDiff, keys: "v", kind: "primary" as const, run: review },
     { title: texts.revise.open, icon: Pencil, keys: "e", run: () => setDialog("revise") },
-    isOpen && !campaign.merge_order && { title: texts.order.open, icon: GitMerge, keys: "m", run: () => setDialog("order") },
+    isOpen && merges && !campaign.merge_order && { title: texts.order.open, icon: GitMerge, keys: "m", run: () => setDialog("order") },
     retried.length > 0 && { title: runs.retry, icon: RotateCcw, keys: "r", isBusy: retry.isBusy, run: () => retry.start() },
   ].filter((it) => it !== false);
   const items = [
-    ...(["ready", "update", "merge"] as const).map((step) => {
+    ...(merges ? (["ready", "update", "merge"] as const) : (["update"] as const)).map((step) => {
       const targets = rowsFor(step, rows);
       const label = texts.forEach(texts.steps[step].label, targets.length);
       return { label, blocked: targets.length === 0 && texts.noneOpen, run: () => begin({ step, targets }) };
@@ -52,7 +53,7 @@ export function CampaignActions({ campaign, begin }: { campaign: Campaign; begin
           {title}
         </Button>
       ))}
-      <Menu trigger={<Button icon={ChevronDown}>{texts.pullRequests}</Button>} items={items} />
+      <Menu trigger={<Button icon={ChevronDown}>{merges ? texts.pullRequests : texts.branches}</Button>} items={items} />
       {dialog === "revise" && <ReviseForm name={name} onClose={() => setDialog(undefined)} />}
       {dialog === "order" && <MergeOrderDialog name={name} onClose={() => setDialog(undefined)} />}
     </>

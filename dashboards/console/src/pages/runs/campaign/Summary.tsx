@@ -8,7 +8,7 @@ import { Button, Callout, Count, Money, MoneyBar } from "@/ui";
 import { type Campaign, isOpenRun } from "@/ui/campaign";
 import { Size } from "@/ui/proposal-marks";
 import { RaiseBudgetDialog } from "@/ui/raise-budget";
-import { totalsOf, waitsFor } from "./campaign";
+import { hasOnlyBranches, totalsOf, waitsFor } from "./campaign";
 
 /** A campaign's advice, totals and budget. */
 export function Summary({ campaign }: { campaign: Campaign }) {
@@ -37,7 +37,7 @@ export function Summary({ campaign }: { campaign: Campaign }) {
             <Size {...totals} />
           </Total>
         )}
-        <Total label={texts.pulls}>
+        <Total label={hasOnlyBranches(assignments) ? texts.branches : texts.pulls}>
           <Count value={totals.pulls} />
           {totals.pulls > 0 && (
             <span className="font-normal text-muted">{texts.merged(totals.merged)}</span>

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { CampaignRow } from "@/ui/campaign";
-import { byState, causeOf, rowsFor, totalsOf, waitsFor } from "./campaign";
+import { byState, causeOf, hasOnlyBranches, rowsFor, totalsOf, waitsFor } from "./campaign";
 
 const blank = { status: "WAITING", outcome: null, needs_attention: null, pull_request: null };
 const sizes = { files: null, additions: null, deletions: null };
@@ -73,4 +73,9 @@ test("a pull request's own state orders its row, says what it waits for, and pic
   expect([...byState(rows).keys()]).toEqual(["conflict", "draft", "checks_failed", "review_required"]);
   expect(causeOf(open("draft")).line).toBe("Waits for ada. Why.");
   expect((["ready", "update", "redo", "close"] as const).map((it) => rowsFor(it, rows).length)).toEqual([1, 1, 0, 4]);
+});
+
+test("merging is offered unless every repository is on the host git", () => {
+  const [folder, onGitHub] = [row("a", "on_branch", { host: "git" }), row("b", "in_review", { host: "github" })];
+  expect([[folder], [folder, onGitHub], []].map(hasOnlyBranches)).toEqual([true, false, false]);
 });

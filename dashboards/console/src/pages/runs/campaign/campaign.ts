@@ -78,3 +78,7 @@ export function causeOf(row: CampaignRow): { line: string; whole: string } {
   const isTraceback = detail.endsWith(summary);
   return { line: [summary, isTraceback ? "" : last.at(-1)?.trim()].filter(Boolean).join(": "), whole: [summary, ...last].join("\n") };
 }
+
+/** On the host `git`, a change ends as a branch, which only a user merges. */
+export const hasOnlyBranches = (rows: CampaignRow[]): boolean =>
+  rows.length > 0 && rows.every((it) => it.host === "git");
