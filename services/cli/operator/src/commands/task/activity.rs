@@ -141,7 +141,10 @@ struct Printer {
     /// The keys and numbers of the commands without a result, those of the latest call first.
     unanswered: Vec<(Value, usize)>,
     is_in_gap: bool,
+    /// Until the agent answers, since each attempt sends the prompt again.
     skips_prompt: bool,
+    /// Why the previous call failed. An agent retries many times within seconds.
+    error: Option<String>,
 }
 
 impl Printer {
@@ -154,6 +157,7 @@ impl Printer {
             if heading == "prompt" && self.skips_prompt {
                 continue;
             }
+            self.skips_prompt = false;
             let key = &entry["key"];
             if heading == "command" {
                 self.commands += 1;
@@ -176,7 +180,8 @@ impl Printer {
             }
         }
         let is_gap = call["is_recorded"] == false && call["error"].is_null();
-        if let Some(error) = call["error"].as_str() {
+        let error = call["error"].as_str();
+        if let Some(error) = error.filter(|_| error != self.error.as_deref()) {
             print_block(at, "the model call failed", error);
         } else if is_gap && !self.is_in_gap {
             let advice = "These calls have expired, were erased, or were not recorded. To record later ones,\n\
@@ -184,7 +189,7 @@ impl Printer {
             print_block(at, "not stored", advice);
         }
         self.is_in_gap = is_gap;
-        self.skips_prompt = false;
+        self.error = error.map(str::to_owned);
     }
 }
 
