@@ -127,6 +127,7 @@ impl Mirror<'_> {
             .args(["ls-remote", "--symref", "--"])
             .args([&self.source.url]);
         let listed = self.require_success(git.args(["HEAD", "refs/heads/*"]).output().await)?;
+        self.heads.clear();
         for line in String::from_utf8_lossy(&listed.stdout).lines() {
             let (id, name) = line.split_once('\t').unwrap_or_default();
             if let Some(branch) = id.strip_prefix("ref: refs/heads/") {
@@ -144,18 +145,19 @@ impl Mirror<'_> {
 
     /// Fetches what is new on these branches. One that does not exist is left out.
     pub async fn fetch(&mut self, branches: &[&str]) -> Result<(), Refusal> {
-        let wanted = Vec::from_iter(
-            branches
-                .iter()
-                .copied()
-                .filter(|it| self.heads.contains_key(*it)),
-        );
+        let mut wanted = self.listed(branches);
         if self.directory.exists() && self.has_listed_heads(&wanted).await {
             return Ok(());
         }
         self.refuse_partial_clone()?;
         let is_old = self.directory.exists();
         let mut outcome = self.download(&wanted).await;
+        // A host deletes a branch right after its merge. Only this mirror then has its commit.
+        if outcome.is_err() {
+            self.list().await?;
+            wanted = self.listed(branches);
+            outcome = self.download(&wanted).await;
+        }
         // A crash can leave a lock file or a broken object.
         if is_old && outcome.is_err() {
             tracing::warn!("fetching {} again into a new mirror", self.repository.name);
@@ -171,6 +173,11 @@ impl Mirror<'_> {
                 .filter(|it| wanted.contains(&it.0.as_str())),
         );
         Ok(())
+    }
+
+    fn listed<'b>(&self, branches: &[&'b str]) -> Vec<&'b str> {
+        let all = branches.iter().copied();
+        all.filter(|it| self.heads.contains_key(*it)).collect()
     }
 
     async fn own_heads(&self) -> Result<BTreeMap<String, String>, Refusal> {
