@@ -609,6 +609,7 @@ pub const CALLS: &[(&str, &str)] = &[
         (devart.create_workflow('{\"name\": \"c\", \"templates\": [{\"key\": \"k\",
             \"assign\": {\"repository\": \"a/z\", \"prompt\": \"p\", \"goal\": \"g\"}}]}')).id, budget_usd => 1)"),
     ("authenticated", r#"select devart.order_merges('c'), devart.revise_campaign('c', '{"note": "n"}')"#),
+    ("devart_owner", "update devart_private.merge_orders set ended_at = pg_catalog.now(), reason = 'r'"),
     ("authenticated", "select devart.redo_assignment(i.assignment_id) from devart.list_issues('a/c', with_assignments => true) i"),
     ("authenticated", "select devart.create_workflow('{\"name\": \"closed\", \"templates\": [{\"key\": \"k\",
             \"assign\": {\"repository\": \"a/z\", \"prompt\": \"p\"}}]}')"),
