@@ -47,7 +47,7 @@ pub fn ensure(stage: &Stage, log: &Path) -> Result<(PathBuf, String)> {
 }
 
 /// The name of this machine's release of Debian.
-pub(super) fn release() -> Result<String> {
+fn release() -> Result<String> {
     let text = std::fs::read_to_string("/etc/os-release").context("reading /etc/os-release")?;
     text.lines()
         .find_map(|line| line.strip_prefix("VERSION_CODENAME="))

@@ -19,16 +19,52 @@ pub fn with_source<T>(
     log: &Path,
     build: impl FnOnce(&Path) -> Result<T>,
 ) -> Result<T> {
-    let work = std::env::temp_dir().join(format!("devart-{package}-{}", random::word(8)));
+    let entry = Mirror::of_this_machine()?.source_entry(release);
+    with_entries(package, &[("main.sources".into(), entry)], log, build)
+}
+
+/// As [`with_source`], for one version of a package from any of this machine's archives. An
+/// installed version is often a security update, which the release's own archive lacks.
+pub fn with_version<T>(
+    package: &str,
+    version: &str,
+    log: &Path,
+    build: impl FnOnce(&Path) -> Result<T>,
+) -> Result<T> {
+    let entries = Vec::from_iter(source_files().iter().filter_map(|path| {
+        let text = std::fs::read_to_string(path).ok()?;
+        Some((path.file_name()?.into(), for_sources(&text)))
+    }));
+    with_entries(&format!("{package}={version}"), &entries, log, build)
+}
+
+/// Makes the entries of a sources file, in either format, list source packages.
+fn for_sources(text: &str) -> String {
+    let lines = text.lines().map(|line| match line.split_once([' ', '\t']) {
+        Some(("deb", rest)) => format!("deb-src {rest}\n"),
+        Some(("Types:", _)) => "Types: deb-src\n".to_owned(),
+        _ => format!("{line}\n"),
+    });
+    lines.collect()
+}
+
+/// `entries` has the name and the text of each sources file.
+fn with_entries<T>(
+    package: &str,
+    entries: &[(PathBuf, String)],
+    log: &Path,
+    build: impl FnOnce(&Path) -> Result<T>,
+) -> Result<T> {
+    let work = std::env::temp_dir().join(format!("devart-source-{}", random::word(8)));
     std::fs::create_dir(&work).context("creating a directory for the build")?;
-    let built = fetch(package, release, &work, log)
+    let built = fetch(package, entries, &work, log)
         .and_then(|()| build(&unpacked(&work)?))
         .with_context(|| format!("could not build {package} from Debian's source package"));
     let _ = std::fs::remove_dir_all(&work);
     built
 }
 
-fn fetch(package: &str, release: &str, work: &Path, log: &Path) -> Result<()> {
+fn fetch(package: &str, entries: &[(PathBuf, String)], work: &Path, log: &Path) -> Result<()> {
     let parts = work.join("sources");
     for dir in [
         &parts,
@@ -37,9 +73,9 @@ fn fetch(package: &str, release: &str, work: &Path, log: &Path) -> Result<()> {
     ] {
         std::fs::create_dir_all(dir).with_context(|| format!("creating {}", dir.display()))?;
     }
-    let mirror = Mirror::of_this_machine()?;
-    std::fs::write(parts.join("source.sources"), mirror.source_entry(release))
-        .context("writing the source entry")?;
+    for (name, text) in entries {
+        std::fs::write(parts.join(name), text).context("writing a source entry")?;
+    }
     run_logged(apt_get(work).arg("update"), log)?;
     run_logged(apt_get(work).args(["source", package]), log)
 }
@@ -194,6 +230,14 @@ mod tests {
         let mirror = Mirror::parse(text).expect("a mirror");
         assert_eq!(mirror.uri, "https://mirror.example/debian/");
         assert_eq!(mirror.signed_by.as_deref(), Some("/k.gpg"));
+    }
+
+    #[test]
+    fn each_archive_of_the_machine_lists_its_sources() {
+        assert_eq!(
+            for_sources("deb http://a/debian-security s main\n# deb x\nTypes: deb\nURIs: u"),
+            "deb-src http://a/debian-security s main\n# deb x\nTypes: deb-src\nURIs: u\n"
+        );
     }
 
     #[test]

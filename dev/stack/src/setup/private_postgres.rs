@@ -6,31 +6,34 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 use devart_common::layout::Layout;
+use devart_common::run_as;
 
-use super::assertions::{make, release};
+use super::assertions::make;
 use super::{debian_source, open_cache, packages};
 use crate::postgres::Postgres;
 use crate::shell::run_logged;
 
 const PACKAGES: [&str; 4] = ["bison", "build-essential", "flex", "zlib1g-dev"];
 
-/// Builds it in the version that the extension was built for, unless it is there. Prints the folder
-/// that has its `lib` and `share`, which are laid out as in Debian's `/usr`.
+/// Builds it unless it is there. Prints the folder that has its `lib` and `share`, which are laid
+/// out as in Debian's `/usr`. It has the minor version that the extension was built for, because an
+/// older one can lack a function that the extension calls.
 pub fn run(layout: &Layout) -> Result<()> {
     let (major, log) = (Postgres::require()?.major, layout.log_file("setup"));
-    let root = open_cache::directory()?.join(format!("postgresql-{major}-private"));
+    let package = format!("postgresql-{major}");
+    let query = ["--show", "--showformat=${source:Version}", &package];
+    let version = run_as::run(Command::new("dpkg-query").args(query))?;
+    let version = version.trim();
+    let root = open_cache::directory()?.join(format!("postgresql-{version}-private"));
     if !root.exists() {
         let missing = packages::not_installed(PACKAGES.map(str::to_owned).to_vec())?;
         if !missing.is_empty() {
             packages::install(&missing, &log)?;
         }
-        let draft = root.with_extension("draft");
-        debian_source::with_source(
-            &format!("postgresql-{major}"),
-            &release()?,
-            &log,
-            |source| build(source, major, &draft, &log),
-        )?;
+        let draft = root.with_added_extension("draft");
+        debian_source::with_version(&package, version, &log, |source| {
+            build(source, major, &draft, &log)
+        })?;
         std::fs::rename(draft, &root).context("keeping the build")?;
     }
     say!("{}", root.join("usr").display());
