@@ -47826,7 +47826,8 @@ set search_path = pg_catalog, pg_temp as $$
             where s.effect = 'once' and s.tries > 0) e) d
 $$;
 
-create or replace function devart_private.approval_evidence_change(
+-- The lines of evidence that show the change itself. Null if the reader may not see them.
+create or replace function devart_private.details_of_change(
     p_approval devart.approvals, p_shows_prompts boolean
 )
 returns jsonb language plpgsql stable
@@ -47835,6 +47836,37 @@ declare
     v_first constant jsonb := p_approval.detail #> '{changed,0}';
     v_kind constant text := v_first ->> 'kind';
     v_passages jsonb;
+begin
+    if v_kind = 'repeated' then
+        return devart_private.evidence_line('Finished steps', (
+            select string_agg(s.key, e'\n' order by s.finished_at desc)
+            from devart_private.plain_steps(p_approval.subject_id) s
+            where s.status = 'DONE' and s.effect <> 'wait'));
+    elsif not p_shows_prompts then
+        return null;
+    elsif v_kind = 'message' then
+        return devart_private.messages_as_evidence(p_approval.subject_id, v_first,
+            (select c.asked_by from devart.tool_calls c where c.id = (v_first ->> 'call_id')::uuid),
+            (v_first ->> 'asked_by')::uuid);
+    end if;
+    v_passages := devart_private.passages_of_change(p_approval);
+    return devart_private.evidence_line(
+        case v_kind when 'request' then 'Before' else 'The prompt before' end, (
+        select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'removed') p
+    )) || devart_private.evidence_line(
+        case v_kind when 'request' then 'Now' else 'The prompt now' end, (
+        select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'added') p));
+end
+$$;
+
+create or replace function devart_private.approval_evidence_change(
+    p_approval devart.approvals, p_shows_prompts boolean
+)
+returns jsonb language plpgsql stable
+set search_path = pg_catalog, pg_temp as $$
+declare
+    v_first constant jsonb := p_approval.detail #> '{changed,0}';
+    v_kind constant text := v_first ->> 'kind';
     v_lines jsonb := devart_private.evidence_line('What changed', concat_ws(e'\n', (
         select string_agg(devart_private.change_in_words(c), e'\n')
         from jsonb_path_query(p_approval.detail, '$.changed[0 to 2]') c
@@ -47847,27 +47879,9 @@ declare
         when v_kind = 'field'
         then 'Its values are not stored. A change in the prompt may have another cause.' end));
 begin
-    if v_kind = 'repeated' then
-        v_lines := v_lines || devart_private.evidence_line('Finished steps', (
-            select string_agg(s.key, e'\n' order by s.finished_at desc)
-            from devart_private.plain_steps(p_approval.subject_id) s
-            where s.status = 'DONE' and s.effect <> 'wait'));
-    elsif not p_shows_prompts then
-        v_lines := v_lines || devart_private.evidence_line(
-            'Not shown', 'Only users who may read this project''s prompts see the changed text.');
-    elsif v_kind = 'message' then
-        v_lines := v_lines || devart_private.messages_as_evidence(p_approval.subject_id, v_first,
-            (select c.asked_by from devart.tool_calls c where c.id = (v_first ->> 'call_id')::uuid),
-            (v_first ->> 'asked_by')::uuid);
-    else
-        v_passages := devart_private.passages_of_change(p_approval);
-        v_lines := v_lines || devart_private.evidence_line(
-            case v_kind when 'request' then 'Before' else 'The prompt before' end, (
-            select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'removed') p
-        )) || devart_private.evidence_line(
-            case v_kind when 'request' then 'Now' else 'The prompt now' end, (
-            select string_agg(p, e'\n') from jsonb_array_elements_text(v_passages -> 'added') p));
-    end if;
+    v_lines := v_lines || coalesce(
+        devart_private.details_of_change(p_approval, p_shows_prompts), devart_private.evidence_line(
+            'Not shown', 'Only users who may read this project''s prompts see the changed text.'));
     return jsonb_build_object(
         'kind', 'changed', 'text', case v_kind when 'repeated' then 'Should this task continue?'
             else 'Is this the same work as before?' end,
@@ -47908,15 +47922,12 @@ begin
       and q.detail ? 'changed'
     order by q.id desc limit 1;
     if found and not p_request.detail ?| '{approver,repeats}' then
-        select format('It was approved before, but the task has changed. %s',
-            string_agg(case l ->> 'label'
-                when 'What changed' then devart_private.change_in_words(
-                    v_question.detail #> '{changed,0}')
-                else format('%s: "%s"', l ->> 'label', left(l ->> 'text', 100)) end, ' '))
+        select concat_ws(' ', 'It was approved before, but the task has changed.',
+            devart_private.change_in_words(v_question.detail #> '{changed,0}'),
+            string_agg(format('%s: "%s"', l ->> 'label', left(l ->> 'text', 100)), ' '))
         into v_warning
-        from jsonb_array_elements(devart_private.approval_evidence_change(
-            v_question, devart_private.shows_prompts(p_request.subject_id)) -> 'evidence') l
-        where l ->> 'label' !~ '^(Not shown|Done|Approv|Waiting|For the)';
+        from jsonb_array_elements(devart_private.details_of_change(
+            v_question, devart_private.shows_prompts(p_request.subject_id))) l;
         p_request.summary := left(format('%s. %s', rtrim(p_request.summary, '.'), v_warning), 500);
         p_request.detail := p_request.detail || jsonb_build_object('after_change', v_warning);
     end if;
@@ -48767,35 +48778,33 @@ begin
 end
 $$;
 
--- Whether code repeats a `once` call of this attempt with the same arguments and context, within
--- the same step or tool call. A call is the model's if a response names its tool, or may know it by
--- another name.
+-- Whether code repeats a `once` call of this attempt within the same step or tool call.
 create or replace function devart_private.is_repeated_in_scope(
     p_call devart.tool_calls, p_context jsonb
 )
 returns boolean language plpgsql stable
 set search_path = pg_catalog, pg_temp as $$
 begin
-    return exists (
-        select from devart.tool_calls c
+    return devart_private.repeats_a_twin(jsonb_build_object(
+        'has_unique_names', exists (
+            select from devart_private.replay_attempts a
+            where a.task_id = p_call.task_id and a.attempt = p_call.attempt and a.has_unique_names),
+        'is_nested', exists (select from unnest(p_call.nested_in) n where n ^@ 'tool:'),
+        'context', p_context,
+        'times_requested', devart_private.times_requested(p_call),
+        'calls_requested', coalesce((
+            select jsonb_array_length(m.turn -> 'calls') from devart.model_calls m
+            where m.id = p_call.asked_by), 0)
+    ), to_jsonb(array(
+        select jsonb_build_object('outcome', c.outcome, 'context', x.fields,
+            'replays_change', o.changed_fields is not null)
+        from devart.tool_calls c
         left join devart_private.tool_contexts x on x.call_id = c.id
+        left join devart_private.tool_contexts o on o.call_id = c.replay_of
         where c.task_id = p_call.task_id and c.digest = p_call.digest and c.attempt = p_call.attempt
           and c.attempt_occurrence <> p_call.attempt_occurrence
-          and c.outcome in ('running', 'succeeded')
           and c.nested_in is not distinct from p_call.nested_in
-          and c.asked_by is not distinct from p_call.asked_by
-          and coalesce(devart_private.difference_of_contexts(x.fields, p_context), '{}') = '{}'
-          -- A replay does not change a method's object again.
-          and not exists (
-              select from devart_private.tool_contexts o
-              where o.call_id = c.replay_of and o.changed_fields is not null)
-    ) and devart_private.times_requested(p_call) = 0 and not exists (
-        select from devart.model_calls m
-        where m.id = p_call.asked_by and jsonb_array_length(m.turn -> 'calls') > 1
-          and not exists (select from unnest(p_call.nested_in) n where n ^@ 'tool:')
-    ) and exists (
-        select from devart_private.replay_attempts a
-        where a.task_id = p_call.task_id and a.attempt = p_call.attempt and a.has_unique_names);
+          and c.asked_by is not distinct from p_call.asked_by)));
 end
 $$;
 
