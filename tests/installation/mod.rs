@@ -201,7 +201,7 @@ fn text(output: &Output) -> String {
 
 /// Settings of free ports.
 fn free_ports() -> Result<String> {
-    const NAMES: [&str; 18] = [
+    const NAMES: [&str; 19] = [
         "PG",
         "API",
         "RABBITMQ",
@@ -220,6 +220,7 @@ fn free_ports() -> Result<String> {
         "GITHUB_STAND_IN",
         "KUBERNETES_BRIDGE",
         "NOTIFY_BRIDGE",
+        "GIT_BRIDGE",
     ];
     let settings = NAMES.iter().map(|name| {
         let port = ports::any_free()?;
