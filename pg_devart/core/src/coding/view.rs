@@ -111,8 +111,7 @@ pub fn decide(facts: &Facts) -> View {
         mover,
         failure: failure(facts, needs_attention.is_some()).map(str::to_owned),
         needs_attention,
-        has_earlier_instructions: facts.instructions.are_earlier
-            && !facts.instructions.is_sent_back,
+        has_earlier_instructions: facts.instructions.are_outdated(),
         verdict: facts.change.as_ref().map(|it| it.verdict),
         files: size.map(|it| it.files),
         additions: size.map(|it| it.additions),

@@ -83,11 +83,16 @@ impl Actions {
                 && !facts.has_ended()
         });
         let is_open = facts.pull.is_some() || !facts.status.is_final();
+        let is_outdated = facts.instructions.are_outdated()
+            && facts.status != TaskStatus::Done
+            && facts.outcome != Some(Outcome::Declined);
+        let redo = redo(facts);
+        let offers_redo = is_outdated || redo.is_ok();
         Self {
             ready: Decision::new(ready(facts), waiting == Some(State::Draft)),
             update: Decision::new(update(facts), is_behind),
             merge: Decision::new(merge(facts), can_merge),
-            redo: Decision::offered_if_allowed(redo(facts)),
+            redo: Decision::new(redo, offers_redo),
             close: Decision::new(close(facts), is_open),
             message: Decision::offered_if_allowed(message(facts)),
         }

@@ -115,6 +115,13 @@ pub struct Instructions {
     pub is_sent_back: bool,
 }
 
+impl Instructions {
+    /// Whether its work has earlier ones, and no turn will replace it.
+    pub fn are_outdated(self) -> bool {
+        self.are_earlier && !self.is_sent_back
+    }
+}
+
 #[derive(Debug, Clone, Copy, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Change {

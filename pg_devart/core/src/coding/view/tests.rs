@@ -162,6 +162,18 @@ fn a_redo_is_advised_only_until_it_is_queued() {
 }
 
 #[test]
+fn earlier_work_that_cannot_be_redone_is_listed_with_the_reason() {
+    let mut facts = ready();
+    facts.instructions.are_earlier = true;
+    facts.instructions.has_new_condition = true;
+    let view = decide(&facts);
+    assert!(view.actions.redo.is_offered && !view.actions.redo.is_allowed());
+    assert_ne!(view.next_action, Some(Action::Redo));
+    facts.outcome = Some(Outcome::Declined);
+    assert!(!decide(&facts).actions.redo.is_offered);
+}
+
+#[test]
 fn each_state_of_a_pull_request_has_its_next_action_unless_an_order_takes_it() {
     for (state, action) in [
         (json!({"pull.is_draft": true}), Some(Action::Ready)),
