@@ -177,7 +177,6 @@ jobs:
           push runner
           for major in 15 16 17 18; do push postgres "$major"; done
           push extension 18
-          push supabase 17
       - name: Create the release
         run: |
           helm package services/deploy/helm/devart --destination dist

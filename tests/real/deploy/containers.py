@@ -48,16 +48,20 @@ class Containers:
         run(*self.buildah, "mount", container)
         return container
 
-    def build(self, name, packages):
-        """Build one of the Containerfiles and return a container of it."""
-        arguments = [f"BASE_IMAGE={BASE}", f"UNPACK_IMAGE={BASE}", "PG_MAJOR=15"]
-        run(
+    def build_command(self, name, packages, base=BASE):
+        """Return the command that builds one of the Containerfiles."""
+        arguments = [f"BASE_IMAGE={base}", f"UNPACK_IMAGE={BASE}", "PG_MAJOR=15"]
+        return [
             *(*self.buildah, "build", "--pull-never", f"--tag=localhost/{name}"),
             *(f"--build-arg={argument}" for argument in arguments),
             f"--build-context=packages={packages}",
             f"--file={DEPLOY}/images/{name}.Containerfile",
             DEPLOY / "images",
-        )
+        ]
+
+    def build(self, name, packages):
+        """Build one of the Containerfiles and return a container of it."""
+        run(*self.build_command(name, packages))
         return self.create(f"localhost/{name}")
 
     def command(self, container, *options, env=None):

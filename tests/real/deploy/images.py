@@ -5,7 +5,7 @@ import json
 from pathlib import Path
 
 from complete_task import complete_task
-from containers import POSTGRES, Containers
+from containers import BASE, POSTGRES, Containers
 from support import VERSION, Scratch, free_port, is_ready, run, succeeds, tool
 
 VERIFY = """
@@ -31,6 +31,14 @@ with Scratch() as scratch:
     supabase = containers.command(containers.build("supabase", dist))
     run(*supabase, "ls", f"{POSTGRES}/../lib/pg_devart.so")
     run(*supabase, "ls", "/usr/share/postgresql/15/extension/pg_devart.control")
+
+    # A server that is older than the extension's build is refused.
+    old = containers.create(BASE)
+    script = "printf '#!/bin/sh\necho PostgreSQL 15.1\n' | install /dev/stdin /usr/bin/pg_config"
+    run(*containers.command(old), "sh", "-c", script)
+    run(*containers.buildah, "commit", "--rm", "--disable-compression", old, "localhost/old")
+    refusal = run(*containers.build_command("supabase", dist, "localhost/old"), check=False)
+    assert "and the image has 15.1." in refusal, refusal
 
     # The tests of the guides start its sandbox, which needs a real container.
     runner = containers.command(containers.build("runner", dist))

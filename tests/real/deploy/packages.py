@@ -31,7 +31,8 @@ with Scratch() as scratch:
     (dpkg / "info/postgresql-15-pgvector.list").write_text(f"{VECTOR}\n")
     (dpkg / "status").write_text(
         "Package: postgresql-15-pgvector\nStatus: install ok installed\nVersion: 0.8.0-1\n"
-        "Architecture: all\nMaintainer: nobody\nDescription: pgvector\n"
+        "Architecture: all\nMaintainer: nobody\nDescription: pgvector\n\n"
+        f"{run('dpkg-query', '--status', 'postgresql-15')}\n"
     )
     run("dpkg-query", f"--admindir={dpkg}", "-S", VECTOR)
     dist = scratch.pack(DPKG_ADMINDIR=str(dpkg))
