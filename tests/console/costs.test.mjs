@@ -108,5 +108,6 @@ test("a service that is limited to another project leaves the member's page", NI
   await form.getByRole("button", { name: "Share service" }).click();
   await form.waitFor({ state: "hidden" });
   await member.goto("/p/support/services");
-  await member.getByText("No services yet").waitFor();
+  await member.getByRole("article").getByText("search").waitFor();
+  assert.equal(await member.getByRole("article").count(), 1);
 });
