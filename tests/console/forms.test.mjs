@@ -235,7 +235,7 @@ test("a policy's editor and the forms for rules ask before they replace one", as
   await post("/api/github/rules", { repository: "acme/shop", workflow: "greet" });
   await page.goto("/settings?tab=github");
   await button("Add rule").first().click();
-  await page.getByLabel("Repositories", { exact: true }).fill("acme/shop");
+  await page.getByRole("dialog").getByLabel("Repositories", { exact: true }).fill("acme/shop");
   await page.getByRole("dialog").locator("[name=workflow]").click();
   await page.getByRole("option", { name: "greet" }).click();
   await submit("Add rule");
