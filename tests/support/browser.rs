@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use super::cli::Folder;
 use super::program;
 
-/// Each wait in a script has a minute; this ends what hangs.
+/// Each wait in a script has a minute. A script that reports nothing for this long hangs.
 const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Where they are.
@@ -48,11 +48,18 @@ pub async fn passes(mut script: Command) -> Result<()> {
     let path = folder.path("output");
     let file = File::create(&path)?;
     script.stdout(file.try_clone()?).stderr(file);
-    let ended = timeout(TIMEOUT, script.status()).await;
+    let (mut child, mut length) = (script.spawn()?, 0);
+    let ended = loop {
+        let ended = timeout(TIMEOUT, child.wait()).await;
+        let before = std::mem::replace(&mut length, fs::metadata(&path)?.len());
+        if ended.is_ok() || length == before {
+            break ended;
+        }
+    };
     let output = fs::read(path)?;
     let output = String::from_utf8_lossy(&output);
     let Ok(status) = ended else {
-        bail!("{output}\nThe script did not end within {TIMEOUT:?}.");
+        bail!("{output}\nThe script reported nothing for {TIMEOUT:?}.");
     };
     let status = status?;
     ensure!(
