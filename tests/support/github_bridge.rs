@@ -73,6 +73,8 @@ impl GithubBridge {
             .env("GITHUB_API_URL", api_url)
             .env("GITHUB_NEW_PULL_INTERVAL_MS", "0")
             .env("OUTBOX_RETRY_BASE_MS", "1")
+            // Twenty failures of one message would otherwise delay it by minutes.
+            .env("OUTBOX_RETRY_MAX_MS", "5000")
             // Each of its twelve topics polls, which at shorter intervals keeps a core busy.
             .env("OUTBOX_POLL_MS", "200")
             .env("RUST_LOG", "trace")

@@ -15,7 +15,8 @@ use crate::support::github_bridge::HURRY;
 
 const REPOSITORIES: usize = 30;
 const KILLS: usize = 20;
-const TIMEOUT: Duration = Duration::from_mins(10);
+/// For each merge and each kill.
+const TIMEOUT: Duration = Duration::from_mins(5);
 const WORKFLOW: &str = "
 name: rename
 templates:
@@ -60,10 +61,16 @@ async fn an_order_outlasts_random_kills() -> Result<()> {
     site.sql("select devart.order_merges('rename')")?;
 
     let mut runner = start_runner(&site)?;
-    let (deadline, mut kills) = (Instant::now() + TIMEOUT, 0);
-    while site.sql(MERGED)? != REPOSITORIES.to_string() {
+    let (mut kills, mut progress, mut since) = (0, 0, Instant::now());
+    loop {
+        let merged: usize = site.sql(MERGED)?.parse()?;
+        if merged == REPOSITORIES {
+            break;
+        } else if merged + kills > progress {
+            (progress, since) = (merged + kills, Instant::now());
+        }
         let states = "select json_agg(w) from devart.waiting_pull_requests() w";
-        ensure!(Instant::now() < deadline, "{}", site.sql(states)?);
+        ensure!(since.elapsed() < TIMEOUT, "{}", site.sql(states)?);
         site.until("select true").await;
         site.approve_all()?;
         site.sql(HURRY)?;
