@@ -140,8 +140,8 @@ async fn full_size_history_is_published_exactly() -> Result<()> {
     let commits: usize = own("rev-list --first-parent --count HEAD")?
         .trim()
         .parse()?;
-    for skipped in (0..commits.clamp(2, 216) - 1).step_by(43) {
-        replay(44, skipped, "").await?;
+    for skipped in (0..commits.clamp(2, 216) - 1).step_by(15) {
+        replay(16, skipped, "").await?;
     }
     Ok(())
 }
