@@ -63,6 +63,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("act_on_assignment.id", "<assignment.id>"),
     ("act_on_assignment.action", "'merge'"),
     ("act_on_assignment.method", "'squash'"),
+    ("settle_assignment.id", "<branch.id>"),
     ("settle_assignment.outcome", "'merged'"),
     ("add_repository.location", "'/src/new'"),
     ("add_repository.name", "'local/new'"),
@@ -260,6 +261,7 @@ const SENSIBLE: &[(&str, &str)] = &[
     ("lease_tokens", "array[<own.lease_token>]"),
     ("parent_task_id", "<own.id>"),
     ("p_parent_task_id", "<own.id>"),
+    ("complete_tasks.results", "'[1]'"),
     ("claim_key", "null"),
     ("tasks", "'[{\"title\": \"t\"}]'"),
     // steps and waits

@@ -366,6 +366,7 @@ async fn everybody(world: &World) -> Result<Vec<Who>> {
         Who::Bridge("telegram"),
         Who::Bridge("openai"),
         Who::Bridge("github"),
+        Who::Bridge("git"),
         Who::Bridge("kubernetes"),
         Who::Bridge("notify"),
         Who::Grafana,

@@ -153,6 +153,9 @@ with named (kind, thing) as (
     from devart_private.assignments a join devart.tasks t on t.id = a.task_id
     where t.finished_at is null
     union all
+    select 'branch', jsonb_build_object('id', (devart_private.assignment_of_issue(c.id)).id)
+    from devart_private.coding_conversations c where c.host = 'git'
+    union all
     select 'guest', jsonb_build_object('id', i.id, 'email', i.email)
     from devart_private.invitations i
     union all

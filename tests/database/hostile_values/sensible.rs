@@ -19,6 +19,7 @@ const ABOUT: &[(&str, &str, &str)] = &[
     ("/api/approvals/", "/decision", "approval"),
     ("/api/approvals/", "/finish", "used approval"),
     ("/api/approvals", "", "approved action"),
+    ("/api/assignments", "/settle", "branch"),
     ("/api/assignments", "", "assignment"),
     ("/api/budgets", "", "budget"),
     ("/api/charges/{charge_id}", "", "charge"),
