@@ -150,7 +150,7 @@ test("a revision marks earlier work, which is then redone", async () => {
 test("a campaign is closed with its pull requests", async () => {
   await choose("Close campaign");
   await confirm("Close campaign");
-  for (const name of Object.keys(PULLS)) assert.match(actions("close"), new RegExp(`acme/${name}`));
+  await until("each pull request is to be closed", () => Object.keys(PULLS).every((name) => actions("close").includes(`acme/${name}`)));
   assert.equal(sql("select status from devart.workflow_runs"), "CANCELLED");
 });
 
@@ -216,7 +216,10 @@ test("a form starts a campaign, which takes no request for changes until it has 
     labels: ["chore", "bots"],
   });
 
-  await row("api").getByText("Queued").waitFor();
+  await row("api").getByText("Waits for a runner.").waitFor();
+  const campaignOfTurn = `select w.name from devart_private.assignment_of_issue((stage.issue('api')).id) t
+    join devart.workflow_runs r on r.id = t.workflow_run_id join devart.workflows w on w.id = r.workflow_id`;
+  await until("the newest turn is the campaign's", () => sql(campaignOfTurn) === "fixer");
   sql("select stage.propose('api')");
   const changes = main.getByRole("button", { name: "Request changes" });
   await main.getByRole("button", { name: "Review 1 diff" }).click();
