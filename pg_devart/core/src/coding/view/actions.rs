@@ -84,7 +84,7 @@ impl Actions {
         });
         let is_open = facts.pull.is_some() || !facts.status.is_final();
         let is_outdated = facts.instructions.are_outdated()
-            && facts.status != TaskStatus::Done
+            && (facts.status == TaskStatus::Failed || !facts.status.is_final())
             && facts.outcome != Some(Outcome::Declined);
         let redo = redo(facts);
         let offers_redo = is_outdated || redo.is_ok();

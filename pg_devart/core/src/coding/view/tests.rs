@@ -169,7 +169,9 @@ fn earlier_work_that_cannot_be_redone_is_listed_with_the_reason() {
     let view = decide(&facts);
     assert!(view.actions.redo.is_offered && !view.actions.redo.is_allowed());
     assert_ne!(view.next_action, Some(Action::Redo));
-    facts.outcome = Some(Outcome::Declined);
+    facts.status = TaskStatus::Cancelled;
+    assert!(!decide(&facts).actions.redo.is_offered);
+    (facts.status, facts.outcome) = (TaskStatus::Failed, Some(Outcome::Declined));
     assert!(!decide(&facts).actions.redo.is_offered);
 }
 
