@@ -130,7 +130,7 @@ pub async fn run(it: &Revise) -> Result<()> {
         results::print(selection.format, revision, &[]);
         let count = steps
             .iter()
-            .filter(|it| it.row.view.actions.redo.is_allowed())
+            .filter(|it| it.row.view.actions.redo.is_offered)
             .count();
         if count > 0 {
             let count = counted(count, "repository has", "repositories have");
