@@ -16,7 +16,7 @@ from support import DEPLOY, PROGRAMS, VERSION, Scratch, free_port, is_ready, run
 CHART = DEPLOY / "helm/devart"
 MANIFESTS = DEPLOY / "kubernetes"
 IMAGE = "--set=image.repository=registry.example.org/devart"
-OPTIONAL = ("rabbitmq", "github", "telegram", "kubernetes")
+OPTIONAL = ("rabbitmq", "github", "git", "telegram", "kubernetes")
 TOOLS = {"search": {"url": "http://search/mcp", "headers": {"Authorization": "Bearer ${KEY}"}}}
 EVERYTHING = [
     f"--set-json=mcpServers={json.dumps(TOOLS)}",
@@ -146,6 +146,8 @@ def check_cloudnativepg():
     deployments, job = objects("deployments", "devart"), objects("jobs", "devart")["migration"]
     by_default = {"api", "gateway", "realtime", "notify", "openai", "postgrest"}
     assert set(deployments) == {*by_default, *OPTIONAL}
+    # The guide's timeout is 15 minutes.
+    assert all(it["spec"]["progressDeadlineSeconds"] > 15 * 60 for it in deployments.values())
     assert set(objects("services", "devart")) == {*deployments, "blocked"}
     for kind in ("poddisruptionbudgets", "networkpolicies"):
         assert set(objects(kind, "devart")) == set(deployments), kind

@@ -18,6 +18,8 @@ metadata:
   {{- include "devart.metadata" $id | nindent 2 }}
 spec:
   replicas: {{ $service.replicas }}
+  # New pods wait for the migration. With the default of ten minutes, Helm fails before its timeout.
+  progressDeadlineSeconds: 3600
   selector:
     matchLabels:
       {{- include "devart.selector" $id | nindent 6 }}
