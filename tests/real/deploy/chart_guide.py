@@ -9,6 +9,7 @@ test creates and deletes devart's namespaces, and refuses a cluster that has the
 import base64
 import json
 import os
+import socket
 import subprocess
 import sys
 import uuid
@@ -17,6 +18,7 @@ from typing import Any
 import httpx
 import sandboxed_task
 from complete_task import complete_task
+from git_remote import Remote
 from guide import block, eventually
 from support import DEPLOY, ROOT, VERSION, Scratch, free_port, is_ready, run
 
@@ -56,6 +58,28 @@ def sql(script: str) -> str:
     return kubectl("-n", DATABASE, "exec", "postgres", "--", *psql)
 
 
+def own_address() -> str:
+    """Return this machine's address on the network of the nodes. Nothing is sent."""
+    internal = "-ojsonpath={.items[0].status.addresses[?(@.type=='InternalIP')].address}"
+    with socket.socket(type=socket.SOCK_DGRAM) as route:
+        route.connect((kubectl("get", "nodes", internal).split()[0], 1))
+        return str(route.getsockname()[0])
+
+
+def admin_password() -> str:
+    """Return the password that the chart has generated."""
+    stored = "-ojsonpath={.data.ADMIN_PASSWORD}"
+    encoded = kubectl("-ndevart", "get", "secret", "devart-secrets", stored)
+    return base64.b64decode(encoded).decode()
+
+
+def cli(arguments: str, **options: Any) -> str:
+    """Run devart in the git bridge's pod, the only one of its kind, where a login lasts."""
+    command = ["env", "HOME=/tmp", "devart", *arguments.split()]
+    options = {"input": "", **options}
+    return kubectl("-ndevart", "exec", "-i", "deploy/devart-git", "--", *command, **options)
+
+
 def write_values(*, sandboxes: bool, runner: bool = False) -> None:
     """Write the values for a database of one's own."""
     values = {
@@ -67,7 +91,9 @@ def write_values(*, sandboxes: bool, runner: bool = False) -> None:
         "services": {
             "gateway": {"existingSecret": "provider-keys"},
             "kubernetes": {"enabled": sandboxes},
+            "git": {"enabled": runner, "env": remote.settings},
         },
+        "gitSecret": "git",
         "runner": {
             "enabled": runner,
             "namespace": RUNNERS,
@@ -84,10 +110,14 @@ def install() -> None:
     password = uuid.uuid4().hex
     kubectl("create", "namespace", DATABASE)
     eventually("pods can be created", lambda: kubectl("-n", DATABASE, "get", "sa", "-oname"))
+    # Without a request, the services that wait for the migration would take its CPU time.
+    cpu = {"op": "add", "path": "/spec/containers/0/resources", "value": {"requests": {"cpu": 0.5}}}
     kubectl(
-        *("-n", DATABASE, "run", "postgres", f"--image={POSTGRES}", "--port=5432", "--expose"),
+        *("-n", DATABASE, "run", "postgres", f"--image={POSTGRES}", "--port=5432"),
+        *("--override-type=json", f"--overrides={json.dumps([cpu])}"),
         *(f"--env=POSTGRES_PASSWORD={password}", "--", "postgres", "-c", "max_connections=200"),
     )
+    kubectl("-n", DATABASE, "expose", "pod", "postgres")
     follow("kubectl create namespace")
     kubectl("label", "namespace", "devart", "pod-security.kubernetes.io/enforce=restricted")
     login = ["--from-literal=username=postgres", f"--from-literal=password={password}"]
@@ -96,8 +126,10 @@ def install() -> None:
     follow("helm install")
 
 
-def run_a_task_in_the_runner() -> None:
-    """Follow runners.md with the base image. The next upgrade removes the runner."""
+def run_tasks_in_the_runner() -> None:
+    """Follow runners.md with the base image, and git-bridge.md. The next upgrade removes both."""
+    files = [f"--from-literal={name}={text}" for name, text in remote.files().items()]
+    kubectl("-ndevart", "create", "secret", "generic", "git", *files)
     key = sql("select devart.register_agent('coder', '{coding}') ->> 'api_key'")
     run("sh", "-ec", block("runners.md", "kubectl create").replace("dva_...", key), env=ENV)
     write_values(sandboxes=False, runner=True)
@@ -107,6 +139,10 @@ def run_a_task_in_the_runner() -> None:
     sandboxed_task.assert_sandboxed(sql(sandboxed_task.ENDED))
     status = kubectl("-n", RUNNERS, "exec", "deploy/devart-runner", "--", "cat", "/proc/1/status")
     sandboxed_task.assert_unprivileged(status)
+    login = "login http://devart-api:8080 --email admin@devart.local --password-stdin"
+    cli(login, input=admin_password())
+    cli("settings set self_approval true")
+    remote.publish_a_change(cli)
 
 
 def enable_sandboxes() -> str:
@@ -127,9 +163,7 @@ def enable_sandboxes() -> str:
     )
     scratch.callback(forwarding.kill)
     eventually("the API is reachable", lambda: is_ready(API))
-    stored = "-ojsonpath={.data.ADMIN_PASSWORD}"
-    password = base64.b64decode(kubectl("-ndevart", "get", "secret", "devart-secrets", stored))
-    admin = complete_task(API, "admin@devart.local", password.decode())
+    admin = complete_task(API, "admin@devart.local", admin_password())
     can_run = "select from devart_private.sandbox_runners where trouble is null"
     eventually("sandboxes can run", lambda: sql(f"select exists ({can_run})") == "t")
     response = httpx.post(
@@ -185,9 +219,10 @@ assert not existing, f"this cluster is in use: {existing}"
 with Scratch() as scratch:
     scratch.callback(kubectl, "delete", "namespace", *NAMESPACES, "--ignore-not-found")
     scratch.callback(kubectl, "delete", "-k", DEPLOY / "kubernetes", "--ignore-not-found")
+    remote = Remote(scratch, own_address())
     try:
         install()
-        run_a_task_in_the_runner()
+        run_tasks_in_the_runner()
         agent_key = enable_sandboxes()
         check_sandboxes(agent_key)
         check_a_pod_that_cannot_be_created(agent_key)

@@ -73,7 +73,8 @@ with Scratch() as scratch:
     assert changed["secrets"]["tool-servers"]["file"] == str(project / "mcp.json")
     realtime = changed["services"]["realtime"]["environment"]
     assert realtime["SUPABASE_JWKS_URL"] == "https://keys.example.org"
-    for name in ("api", "cli", "gateway", "realtime", "notify", "openai", "github", "telegram"):
+    bridges = ("notify", "openai", "github", "git", "telegram")
+    for name in ("api", "cli", "gateway", "realtime", *bridges):
         service = changed["services"][name]
         assert service["environment"]["DEVART_PROXY_URL"] == "http://proxy.test", name
         assert service["volumes"][0]["source"] == str(project / "certificates"), name

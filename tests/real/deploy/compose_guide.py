@@ -21,6 +21,7 @@ from typing import Any
 import httpx
 import sandboxed_task
 from complete_task import complete_task
+from git_remote import Remote
 from guide import block, eventually
 from support import ROOT, VERSION, Scratch, free_port, run
 
@@ -66,9 +67,14 @@ def sh(script: str, **options: Any) -> str:
     return str(run("sh", "-ec", script, env=ENV, **options))
 
 
-def cli(arguments: str) -> str:
+def cli(arguments: str, **options: Any) -> str:
     """Run devart."""
-    return sh(f"docker compose --progress quiet run --rm cli {arguments}")
+    return sh(f"docker compose --progress quiet run --rm cli {arguments}", **options)
+
+
+def own_address() -> str:
+    """Return this machine's address on Docker's default network."""
+    return sh("docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}'")
 
 
 def sql(script: str) -> str:
@@ -139,33 +145,39 @@ def start(clone: Path) -> str:
     assert "ADMIN_PASSWORD=" in sh(block("compose.md", "generate-secrets"), cwd=clone)
     assert_all_services_work()
     complete_task(API, "admin@devart.local", secret("ADMIN_PASSWORD"))
-    # This machine's address on Docker's default network.
-    host = sh("docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}'")
+    host = own_address()
     provider = scratch.enter_context(ThreadingHTTPServer((host, 0), Provider))
     threading.Thread(target=provider.serve_forever, daemon=True).start()
     sh(f"echo OPENAI_BASE_URL=http://{host}:{provider.server_port}/v1 >>gateway.env")
     commands = block("compose.md", "model add").replace("sk-...", f"sk-{uuid.uuid4().hex}")
-    return str(re.findall(r"dva_\S+", sh(commands))[0])
+    key = str(re.findall(r"dva_\S+", sh(commands))[0])
+    # The only admin creates the agents and the tasks.
+    cli("settings set self_approval true")
+    return key
 
 
-def run_a_task_in_the_runner() -> None:
-    """Follow runners.md with the base image, and remove the runner again."""
+def run_tasks_in_the_runner() -> None:
+    """Follow runners.md with the base image and git-bridge.md, and remove both services again."""
     before = (project / ".env").read_text()
+    remote = Remote(scratch, own_address())
+    (project / "git.env").write_text("".join(f"{k}={v}\n" for k, v in remote.settings.items()))
+    for name, text in remote.files().items():
+        (project / "git" / name).write_text(text)
     script = re.sub("RUNNER_IMAGE=.*\n", "", block("runners.md", "COMPOSE_PROFILES"))
+    script = script.replace("COMPOSE_PROFILES=", "COMPOSE_PROFILES=git,")
     sh(re.sub("--preset .*", " ".join(sandboxed_task.ARGUMENTS), script))
     sql(sandboxed_task.CREATE)
     eventually("the runner's task has ended", lambda: sql(sandboxed_task.ENDED))
     sandboxed_task.assert_sandboxed(sql(sandboxed_task.ENDED))
     sandboxed_task.assert_unprivileged(sh("docker compose exec -T runner cat /proc/1/status"))
     sh("docker compose exec -T runner sh -c 'mkdir -p ~/.cache/devart/homes'")
-    sh("docker compose down --volumes runner")
+    remote.publish_a_change(cli, vote="--as admin@devart.local")
+    sh("docker compose down --volumes runner git")
     (project / ".env").write_text(before)
 
 
 def approve_across_a_restart(key: str) -> None:
     """Check that a task that waits for approval survives a restart, and pays for one call."""
-    # The only admin has created both the agent and the task.
-    cli("settings set self_approval true")
     task = cli("task create first --capability chat")
     attempt(key)
     assert (status(task), emails) == ("AWAITING_APPROVAL", [])
@@ -279,7 +291,7 @@ with Scratch() as scratch:
     scratch.callback(sh, "docker compose down --volumes --remove-orphans")
     try:
         agent_key = start(copy)
-        run_a_task_in_the_runner()
+        run_tasks_in_the_runner()
         approve_across_a_restart(agent_key)
         rotate_the_superusers_password()
         back_up_and_restore(agent_key)
