@@ -10,8 +10,8 @@ use devart_stack::setup::node;
 
 use crate::cluster::BenchCluster;
 
-/// The claims in `sql/peers` use this version's table. 0.18 needs a newer Node.js than devart.
-const GRAPHILE: &str = "graphile-worker@0.17.3";
+/// The claims in `sql/peers` use this version's table.
+const GRAPHILE: &str = "graphile-worker@0.18.1";
 const NPM_PACKAGES: [&str; 3] = [
     GRAPHILE,
     "@dbos-inc/dbos-sdk@5.3.0",
