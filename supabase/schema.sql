@@ -66283,11 +66283,15 @@ set search_path = pg_catalog, pg_temp as $$
         update devart_private.coding_conversations i
         set repository = g.id, name = g.name, installation_id = g.installation_id,
             base = coalesce(i.base, r.base)
-        from devart_private.assignments a, devart_private.listed_repositories g,
+        from devart_private.assignments a
+        join devart_private.coding_conversations c on c.id = a.issue_id,
+            -- The offset forces one lookup for each row. A join with the view compares all pairs.
+            lateral (
+                select * from devart_private.listed_repositories l
+                where lower(l.name) = lower(c.name) and l.host = c.host offset 0) g,
             devart_private.rule_of_repository(g.name, 'work') r
         where a.task_id = any (p_task_ids) and a.work is not null and a.key is null
-          and i.id = a.issue_id and lower(g.name) = lower(i.name)
-          and g.host = i.host and r.project_id = i.project_id and r.assignable
+          and i.id = c.id and r.project_id = i.project_id and r.assignable
         returning a.task_id, i.repository, nullif(i.base, g.default_branch) as base
     )
     update devart_private.assignments a
