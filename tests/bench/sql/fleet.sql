@@ -3,8 +3,9 @@
 create temporary table model as
 select devart.add_model(
     'bench', 'mock', input_price => 1, output_price => 4, budget_usd => 1000000000)::text;
-insert into devart.tasks (title, customer)
-select 'bench', case when row_number() over () % 100 = 0 then id::text end from devart.agents;
+insert into devart.tasks (title, required_capabilities, customer)
+select 'bench', capabilities, case when row_number() over () % 100 = 0 then id::text end
+from devart.agents;
 create temporary table leases (agent int, task_id uuid, lease_token uuid);
 analyze devart.tasks, devart.agents;
 insert into leases

@@ -68,6 +68,7 @@ enum Scenario {
     Webhooks,
     Issues,
     Campaigns,
+    LargeCampaigns,
     Folders,
     Memory,
     Workflow,
@@ -189,6 +190,9 @@ async fn run(
         Scenario::Issues => scenarios::issues::run(cluster, 50 * seconds.min(10), report).await,
         Scenario::Campaigns => {
             scenarios::campaigns::run(cluster, 20 * seconds.min(10), report).await
+        }
+        Scenario::LargeCampaigns => {
+            scenarios::campaigns::growth(cluster, 20 * seconds.min(10), report).await
         }
         Scenario::Folders => scenarios::folders::run(cluster, 20 * seconds.min(10), report).await,
         Scenario::Memory => scenarios::memory::run(cluster, report).await,

@@ -29,6 +29,7 @@ const GOAL: &str = "! git grep -n utcnow";
 /// The goal fails in one of this many repositories.
 const RARITY: u32 = 5;
 const TIMEOUT: Duration = Duration::from_mins(20);
+const ARE_LISTED: &str = "select count(*) > 0 from devart_private.github_repositories";
 
 pub(super) struct Bench<'a> {
     cluster: &'a BenchCluster,
@@ -47,8 +48,7 @@ pub async fn run(cluster: &BenchCluster, count: u32, report: &mut Report) -> Res
         github.git_with_input(name, &["fast-import", "--quiet"], history().as_bytes())?;
     }
     let (_bridge, api) = start_services(cluster, &github).await?;
-    let is_listed = "select count(*) > 0 from devart_private.github_repositories";
-    let bench = Bench::new(cluster, &api.url, is_listed).await?;
+    let bench = Bench::new(cluster, &api.url, ARE_LISTED).await?;
     github.add_latency(LATENCY);
     let url = github.url().replace("://", "://x-access-token:bench@");
     for (script, what, target) in [
@@ -60,6 +60,16 @@ pub async fn run(cluster: &BenchCluster, count: u32, report: &mut Report) -> Res
             .compare((&url, &names), script, (&what, target), report)
             .await?;
     }
+    Ok(())
+}
+
+pub async fn growth(cluster: &BenchCluster, count: u32, report: &mut Report) -> Result<()> {
+    let github = StandIn::start().await?;
+    github.act(json!({"action": "push", "repository": "acme/first", "files": files(0)}))?;
+    let (mut bridge, api) = start_services(cluster, &github).await?;
+    let bench = Bench::new(cluster, &api.url, ARE_LISTED).await?;
+    // It would replace the list of repositories with the mock's.
+    bridge.kill().await?;
     bench.growth([count, 10 * count], report).await
 }
 
@@ -217,16 +227,20 @@ impl<'a> Bench<'a> {
             self.cluster.sql(&format!(
                 "select devart_private.report_repositories(jsonb_agg(jsonb_build_object(
                     'id', {round}e6::bigint + n, 'name', '{owner}/service-' || n)))
-                 from generate_series(1, {size}) n"
+                 from generate_series(1, {size}) n;
+                 -- Otherwise each run waits for a newer list.
+                 update devart_private.github_bridge set listing_began_at = 'infinity'"
             ))?;
             let workflow = self.apply(&owner, false, "").await?;
             let started = Instant::now();
             let run = self.trigger(&workflow).await?;
-            let has_all = format!(
-                "select count(*) = {size} from devart.tasks
-                 where workflow_run_id = $1::uuid and parent_task_id is null"
+            let has_all_or_failed = format!(
+                "select status = 'FAILED' or {size} = (
+                     select count(*) from devart.tasks
+                     where workflow_run_id = r.id and parent_task_id is null)
+                 from devart.workflow_runs r where id = $1::uuid"
             );
-            self.until(&has_all, &run).await?;
+            self.until(&has_all_or_failed, &run).await?;
             starts[turn].push(started.elapsed().as_secs_f64());
             self.rows(&run).await?;
             let started = Instant::now();
