@@ -87,6 +87,9 @@ struct Arguments {
     /// The size of `backlog`, `finished`, `lists`, `call-lists`, `projects` and `year`.
     #[arg(long, default_value_t = 2_000_000, value_parser = clap::value_parser!(u32).range(1_000..))]
     rows: u32,
+    /// The size of the fleet in `fleet-restart`.
+    #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(100..=16_000))]
+    agents: u32,
     /// Compares with an earlier devart in `costly`: the URL of an empty database of it.
     #[arg(long, value_name = "URL")]
     before: Option<String>,
@@ -176,7 +179,7 @@ async fn run(
         Scenario::FleetIdle => scenarios::fleet::idle::run(cluster, seconds, report).await,
         Scenario::FleetWorking => scenarios::fleet::working::run(cluster, seconds, report).await,
         Scenario::FleetRestart => {
-            scenarios::fleet::working::restart(cluster, seconds, report).await
+            scenarios::fleet::working::restart(cluster, arguments.agents, seconds, report).await
         }
         Scenario::Realtime => scenarios::realtime::run(cluster, seconds, report).await,
         Scenario::Console => scenarios::console::run(cluster, report).await,

@@ -95,9 +95,10 @@ impl Connection {
             body.len()
         );
         let answer = timeout(time_limit, self.exchange(&request)).await;
-        let answer = answer.ok().and_then(Result::ok);
-        self.tally.seen().failed_requests += u64::from(answer.is_none());
+        let answer = answer.unwrap_or_else(|elapsed| Err(elapsed.into()));
         answer
+            .inspect_err(|error| self.tally.seen().failed_requests.add(error))
+            .ok()
     }
 
     async fn exchange(&mut self, request: &str) -> Result<Value> {
@@ -111,8 +112,9 @@ impl Connection {
         read_answer(&mut stream, &mut answer).await?;
         self.stream = Some(stream);
         let answer = String::from_utf8(answer)?;
-        ensure!(answer.starts_with("HTTP/1.1 2"), "{answer}");
-        let (_, body) = answer.split_once("\r\n\r\n").context("no body")?;
+        let (head, body) = answer.split_once("\r\n\r\n").context("no body")?;
+        let status = head.lines().next().unwrap_or_default();
+        ensure!(status.starts_with("HTTP/1.1 2"), "{status}: {body}");
         Ok(serde_json::from_str(body).unwrap_or_default())
     }
 }

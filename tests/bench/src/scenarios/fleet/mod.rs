@@ -1,15 +1,16 @@
 //! Thousands of agents that mostly wait: for a task, or for a model.
 
 mod agent;
+mod failures;
 pub mod idle;
 pub mod working;
 
-use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use anyhow::Result;
 
+use self::failures::Failures;
 use crate::cluster::BenchCluster;
 use crate::cpu;
 use crate::latencies::Latencies;
@@ -28,9 +29,8 @@ struct Seen {
     /// Of the calls of other tasks, and of customers' tasks.
     first_bytes: [Vec<u64>; 2],
     model_calls: u64,
-    /// The number of failed model calls for each cause.
-    failed_model_calls: BTreeMap<String, u64>,
-    failed_requests: u64,
+    failed_model_calls: Failures,
+    failed_requests: Failures,
 }
 
 #[derive(Default)]
@@ -51,7 +51,7 @@ impl Seen {
         let heartbeats = Latencies::of(self.heartbeats.clone()).text();
         format!(
             "heartbeats {heartbeats}; {} API requests failed",
-            self.failed_requests
+            self.failed_requests.count()
         )
     }
 }

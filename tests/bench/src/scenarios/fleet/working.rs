@@ -30,9 +30,14 @@ pub async fn run(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> R
 }
 
 /// Kills the API halfway. The cores are those of the second half.
-pub async fn restart(cluster: &BenchCluster, seconds: u32, report: &mut Report) -> Result<()> {
+pub async fn restart(
+    cluster: &BenchCluster,
+    agents: u32,
+    seconds: u32,
+    report: &mut Report,
+) -> Result<()> {
     // A lease must have time to expire after the restart.
-    measure(cluster, 10_000, (15 * seconds).max(65), true, report).await
+    measure(cluster, agents, (15 * seconds).max(65), true, report).await
 }
 
 async fn measure(
@@ -98,7 +103,7 @@ async fn measure(
     let lost = cluster.sql(
         "select count(*) from devart.tasks where status <> 'IN_PROGRESS' or lease_expires_at < now()",
     )?;
-    let failed: u64 = seen.failed_model_calls.values().sum();
+    let failed = seen.failed_model_calls.count();
     let measured = format!(
         "{lost} leases lost; {cores}; {}; {} model calls, {failed} failed; API {:.0} MB, gateway {:.0} MB",
         seen.text(),
@@ -106,15 +111,10 @@ async fn measure(
         api.megabytes()?,
         resident_megabytes(&gateway.child)?
     );
-    report.judge(&what, measured, "no lease lost", lost == "0");
-    for (cause, count) in &seen.failed_model_calls {
-        report.judge(
-            &format!("model calls that failed with: {cause}"),
-            count.to_string(),
-            "none",
-            false,
-        );
-    }
+    let target = "no lease lost, and no model call failed";
+    report.judge(&what, measured, target, lost == "0" && failed == 0);
+    seen.failed_requests.report("API requests", report);
+    seen.failed_model_calls.report("model calls", report);
     let [others, customers] = seen.first_bytes.map(Latencies::of);
     report.judge(
         "the first byte of a call for a customer, and of the others",
@@ -148,10 +148,7 @@ async fn call_model(target: Target, is_customers: bool, delay: Duration, tally: 
         let mut seen = tally.seen();
         seen.model_calls += 1;
         if let Err(error) = outcome {
-            *seen
-                .failed_model_calls
-                .entry(format!("{error:#}"))
-                .or_default() += 1;
+            seen.failed_model_calls.add(&error);
         }
     }
 }
