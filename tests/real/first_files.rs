@@ -35,6 +35,7 @@ fn try_project(files: &Files, lock: &str) -> Result<()> {
     };
     let printed = check(&["--init", "--discover-egress"])?.ok().stdout;
     ensure!(!printed.contains("Not covered"), "{printed}");
+    ensure!(!printed.contains("use system properties"), "{printed}");
     let flags = printed.lines().find(|it| it.starts_with("    --egress"));
     let flags = Vec::from_iter(flags.context("no flags")?.split_whitespace());
 

@@ -36,13 +36,18 @@ impl Variables {
     }
 }
 
-/// Java ignores `HTTPS_PROXY`, and Maven 3.9 ignores Java's proxy unless it is told to use it.
+/// Java ignores `HTTPS_PROXY`, and Maven ignores Java's proxy unless it is told to use it.
+///
+/// Maven 3.10 warns about that for each download. It also asks every repository that a dependency
+/// names for a list of its contents, which would be reported as a host that the build needs.
 fn java_options(own: &str) -> String {
     let (host, port) = PROXY.split_once(':').unwrap_or_default();
     let proxy = format!(
         "-Dhttp.proxyHost={host} -Dhttp.proxyPort={port} -Dhttps.proxyHost={host} \
          -Dhttps.proxyPort={port} -Daether.connector.http.useSystemProperties=true \
-         -Daether.transport.apache.useSystemProperties=true"
+         -Daether.transport.apache.useSystemProperties=true \
+         -Dorg.slf4j.simpleLogger.log.org.eclipse.aether.transport.apache.ApacheTransporter=error \
+         -Daether.remoteRepositoryFilter.prefixes.resolvePrefixFiles=false"
     );
     match own.contains(&proxy) {
         true => own.to_owned(),
