@@ -1,14 +1,16 @@
 //! Which database a command works on, and how it reaches the API.
 
+use std::process::Command;
+
 use anyhow::Result;
 use axum::Router;
 use axum::http::{HeaderMap, StatusCode};
 use devart_common::sourced;
 use devart_kit::version::{OWN, PERMISSIONS_POLICY};
 
-use crate::support::Database;
 use crate::support::api::Api;
 use crate::support::cli::{Folder, command, devart, run, without_database};
+use crate::support::{Database, program};
 
 async fn stops(db: &Database) -> Result<i64> {
     let sql = "select count(*) from devart.stops";
@@ -47,6 +49,32 @@ async fn an_explicit_database_url_wins_inside_a_clone_and_the_command_says_where
     assert!(said.contains(own.name()), "{said}");
     run(in_clone(&["resume"])?.env_remove("DATABASE_URL"))?.ok();
     assert_eq!((stops(&own).await?, stops(&other).await?), (0, 1));
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_activated_shell_uses_its_clone_in_any_folder_but_another_clone() -> Result<()> {
+    let (db, home) = (Database::create().await?, Folder::new()?);
+    home.write("shop/code", "")?;
+    for name in ["activated", "other"] {
+        let record = format!(
+            "export DATABASE_URL='{}'\nexport {}='{}'\n",
+            db.url(),
+            sourced::INSTALLATION,
+            home.path(name).display()
+        );
+        home.write(&format!("{name}/.devart/env"), record)?;
+        home.write(&format!("{name}/pg_devart/Cargo.toml"), "")?;
+    }
+    home.write("activate", include_str!("../../dev/activate"))?;
+    for (folder, clone) in [("shop", "activated"), ("other", "other")] {
+        let script = format!(". ../activate; cd ../{folder}; \"$0\" migrate");
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-ec", &script]).arg(program::path("devart")?);
+        let said = run(shell.current_dir(home.path("activated")).env_clear())?.ok();
+        let origin = format!("from the clone in {}", home.path(clone).display());
+        assert!(said.stderr.contains(&origin), "{}", said.stderr);
+    }
     Ok(())
 }
 

@@ -40,6 +40,7 @@ pub fn command(database_url: &str, arguments: &[&str]) -> Result<Command> {
     command
         .args(arguments)
         .env("DEVART_ROOT", "/tmp")
+        .env_remove(devart_common::sourced::INSTALLATION)
         .env("DATABASE_URL", database_url);
     Ok(command)
 }

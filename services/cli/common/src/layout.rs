@@ -36,8 +36,9 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// The clone named by `DEVART_ROOT`, or else the clone that contains the current directory. For
-    /// the programs of an archive, it is `devart` in the user's data folder.
+    /// The clone named by `DEVART_ROOT`, or else the clone that contains the current directory, or
+    /// else the one that this shell has activated. For the programs of an archive, it is `devart`
+    /// in the user's data folder.
     pub fn find() -> Result<Self> {
         if let Some(root) = std::env::var_os("DEVART_ROOT") {
             return Ok(Self {
@@ -50,8 +51,10 @@ impl Layout {
             return Ok(Self { repo });
         }
         let here = std::env::current_dir().context("reading the current directory")?;
+        let activated = std::env::var_os(sourced::INSTALLATION).map(PathBuf::from);
         let repo = here
             .ancestors()
+            .chain(activated.as_deref())
             .find(|dir| dir.join("pg_devart/Cargo.toml").exists())
             .context("not inside a devart clone; change to one, or set DEVART_ROOT=/path")?;
         Ok(Self {
