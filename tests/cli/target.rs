@@ -61,7 +61,7 @@ async fn an_activated_shell_uses_its_clone_in_any_folder_but_another_clone() -> 
             "export DATABASE_URL='{}'\nexport {}='{}'\n",
             db.url(),
             sourced::INSTALLATION,
-            home.path(name).display()
+            home.path(name)
         );
         home.write(&format!("{name}/.devart/env"), record)?;
         home.write(&format!("{name}/pg_devart/Cargo.toml"), "")?;
@@ -72,7 +72,7 @@ async fn an_activated_shell_uses_its_clone_in_any_folder_but_another_clone() -> 
         let mut shell = Command::new("/bin/sh");
         shell.args(["-ec", &script]).arg(program::path("devart")?);
         let said = run(shell.current_dir(home.path("activated")).env_clear())?.ok();
-        let origin = format!("from the clone in {}", home.path(clone).display());
+        let origin = format!("from the clone in {}", home.path(clone));
         assert!(said.stderr.contains(&origin), "{}", said.stderr);
     }
     Ok(())
