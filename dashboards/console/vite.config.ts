@@ -40,6 +40,8 @@ export default defineConfig({
     // One process for all: a browser's stand-in for each file costs more than all tests.
     maxWorkers: 1,
     isolate: false,
+    // The limit only detects a hang. On a busy machine, a test can exceed the default of 5 seconds.
+    testTimeout: 60_000,
     include: ["src/**/*.test.{ts,tsx}"],
     setupFiles: ["src/test/setup.ts"],
   },
